@@ -63,12 +63,12 @@ public enum Problem {
       "The scope is disabled.",
       "An operator disabled the scope; that is permanent.",
       "Do not call the provider. Use another scope for new Work; resolve or cancel what is suspended."),
-  /** The active epoch is absent, or is not this runtime's. */
+  /** The active epoch is not this runtime's. */
   EPOCH_MISMATCH(
       "DUR108",
       "The epoch is not the active one.",
-      "No epoch is active yet, or it was changed after this process had started.",
-      "Call WorkStore.deploy() for the first epoch. After a change restart the process: it takes the"
+      "The epoch was rotated after this process had started.",
+      "Restart the process: it takes the"
           + " active epoch, unless the queue was built with another one. Work that was accepted in an"
           + " earlier epoch waits for WorkOperator.release."),
   /** No executor of this contract, or none that can decode its payload, is registered. */

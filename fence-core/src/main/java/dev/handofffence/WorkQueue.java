@@ -18,8 +18,7 @@ public interface WorkQueue {
   /**
    * Returns the queue of the store in this database.
    *
-   * @throws FenceException DUR103 when it cannot be reached, DUR400 when it has no schema, DUR108
-   *     when it has no epoch
+   * @throws FenceException DUR103 when it cannot be reached, DUR400 when it has no schema
    */
   static WorkQueue of(DataSource database) {
     return builder(database).build();

@@ -40,7 +40,8 @@ final class ShopDatabase implements AutoCloseable {
     return PostgresServer.shared().dataSource(database, LOGIN, PASSWORD);
   }
 
-  private static void deploy(DataSource superuser) throws SQLException {
+  /** Creates the role of the shop and lets it run migrations. */
+  static DataSource createLogin(DataSource superuser) {
     DSLContext admin = DSL.using(superuser, SQLDialect.POSTGRES);
     admin.execute(
         """
@@ -57,8 +58,11 @@ final class ShopDatabase implements AutoCloseable {
     admin.execute("GRANT CREATE ON SCHEMA public TO " + LOGIN);
     String database = admin.fetchSingle("SELECT current_database()").get(0, String.class);
     admin.execute("GRANT CREATE ON DATABASE " + database + " TO " + LOGIN);
+    return login(database);
+  }
 
-    DataSource login = login(database);
+  private static void deploy(DataSource superuser) throws SQLException {
+    DataSource login = createLogin(superuser);
     Shop.deploy(login);
     DSLContext shop = DSL.using(login, SQLDialect.POSTGRES);
     shop.insertInto(CUSTOMER).values(CUSTOMER_1, true).values(CUSTOMER_2, false).execute();

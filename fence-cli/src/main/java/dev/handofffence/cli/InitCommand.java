@@ -62,16 +62,20 @@ final class InitCommand extends StoreCommand {
     return Exit.DONE;
   }
 
-  private void deployWithOneLogin(RolesSql roles) {
-    WorkStore.of(login.dataSource()).deploy();
+  private void deployWithOneLogin(RolesSql roles) throws SQLException {
+    WorkStore.of(
+            RolesSql.schemaOwner(login.dataSource())
+                .map(login::actingAs)
+                .orElseGet(login::dataSource))
+        .deploy();
     roles.boundSessions(roles.currentUser());
     properties.put("spring.datasource.username", login.user());
   }
 
   private void deployWithLogins(RolesSql roles) throws SQLException {
-    String owner = prefix + "_owner";
-    roles.createOwner(owner);
     String runtime = application == null ? prefix + "_runtime" : application;
+    refuseToReplaceRoles(roles);
+    String owner = prepareOwner(roles, runtime);
     create(roles, runtime, "spring.datasource");
     roles.boundSessions(runtime);
     Logins logins =
@@ -82,6 +86,36 @@ final class InitCommand extends StoreCommand {
             .retention(create(roles, prefix + "_retention", "fence.retention"))
             .viewer(create(roles, prefix + "_viewer", "fence.viewer"));
     WorkStore.of(login.actingAs(owner)).logins(logins).deploy();
+  }
+
+  /** Granting to new roles would revoke the privileges of those that are in use. */
+  private void refuseToReplaceRoles(RolesSql roles) {
+    if (roles.hasOtherOperatorThan(prefix + "_operator")) {
+      throw usageError(
+          "The store already has roles that do not start with "
+              + prefix
+              + "_. Pass their --prefix.");
+    }
+  }
+
+  /** An existing schema keeps its owner, such as the role that ran Flyway. */
+  private String prepareOwner(RolesSql roles, String runtime) throws SQLException {
+    String defaultOwner = prefix + "_owner";
+    String owner = RolesSql.schemaOwner(login.dataSource()).orElse(defaultOwner);
+    if (owner.equals(runtime)) {
+      throw usageError(
+          "The role "
+              + owner
+              + " owns the schema and cannot be the restricted runtime role."
+              + " Pass another --application, or --one-login.");
+    }
+    if (owner.equals(defaultOwner)) {
+      roles.createOwner(owner);
+    } else if (!RolesSql.mayActAs(login.dataSource(), owner)) {
+      throw usageError(
+          "The role " + owner + " owns the schema. Connect as that role or as a member of it.");
+    }
+    return owner;
   }
 
   private String create(RolesSql roles, String role, String property) throws SQLException {

@@ -68,6 +68,16 @@ final class RolesSql {
     }
   }
 
+  /** Whether another role is the operator: the only service that may take exclusive locks. */
+  boolean hasOtherOperatorThan(String role) {
+    return db.fetchExists(
+        DSL.selectOne()
+            .from(table("pg_catalog.pg_proc p, aclexplode(p.proacl) g"))
+            .where("p.pronamespace = to_regnamespace('durable') and p.proname = 'lock_exclusively'")
+            .and("g.grantee <> p.proowner")
+            .and(field("pg_get_userbyid(g.grantee)", String.class).ne(role)));
+  }
+
   boolean exists(String role) {
     return db.fetchExists(
         DSL.selectOne()

@@ -6,6 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Options that all commands share. */
@@ -38,5 +39,9 @@ abstract class StoreCommand implements Callable<Integer> {
       err().println(which.nothing());
     }
     return hasFound ? Exit.DONE : Exit.NOTHING_MATCHES;
+  }
+
+  final ParameterException usageError(String message) {
+    return new ParameterException(spec.commandLine(), message);
   }
 }

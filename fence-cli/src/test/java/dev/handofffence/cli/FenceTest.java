@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -216,5 +217,31 @@ class FenceTest {
 
   private static JsonNode json(Shell.Answer answer) throws IOException {
     return new ObjectMapper().readTree(answer.out());
+  }
+
+  @Test
+  void init_acceptsAStoreMigratedWithPlainFlyway() {
+    try (Shell shell = new Shell()) {
+      Flyway.configure()
+          .dataSource(PostgresServer.shared().superuser(shell.database))
+          .locations("classpath:durable/migration")
+          .load()
+          .migrate();
+      String owner = shell.environment().getOrDefault("PGUSER", "");
+
+      assertThat(shell.fence("init", "--one-login").exit()).isEqualTo(Exit.DONE);
+      assertThat(shell.fence("init", "--prefix", shell.prefix, "--application", owner).err())
+          .contains("owns the schema");
+      assertThat(shell.init().out()).contains("fence.operator.password=");
+      assertThat(shell.fence("status").out()).contains("one for each service");
+    }
+  }
+
+  @Test
+  void initWithAnotherPrefix_isRefused() {
+    Shell.Answer answer = SHELL.fence("init", "--prefix", "mistyped");
+
+    assertThat(answer.exit()).isEqualTo(Exit.WRONG_USE);
+    assertThat(answer.err()).contains("Pass their --prefix");
   }
 }

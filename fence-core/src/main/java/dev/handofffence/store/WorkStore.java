@@ -29,11 +29,15 @@ public interface WorkStore {
   WorkStore logins(Logins logins);
 
   /**
-   * Migrates the schema, grants the logins and activates the first epoch, as far as that is needed.
-   * Any number of processes may call it at once. Needs Flyway.
+   * Applies pending migrations and grants privileges to the configured roles. Any number of
+   * processes may call it at once. Needs Flyway.
    *
-   * @throws FenceException DUR103 when the database cannot be reached, DUR402 when a newer version
-   *     has migrated it
+   * <p>A new store records its migrations in {@code durable.durable_schema_history}. A store that
+   * was created with plain Flyway keeps its history table, whatever its name and schema. A store
+   * without such a table is only validated.
+   *
+   * @throws FenceException DUR103 when the database cannot be reached, DUR401 when the schema is
+   *     too old and has no history table, DUR402 when a newer version has migrated it
    */
   WorkStore deploy();
 

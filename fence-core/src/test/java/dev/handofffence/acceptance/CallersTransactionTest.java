@@ -175,7 +175,6 @@ class CallersTransactionTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "active_epoch = NULL",
         "active_epoch = gen_random_uuid()",
         "store_id = gen_random_uuid()",
         "schema_version = 0, oldest_writer = 0, oldest_reader = 0",

@@ -102,16 +102,9 @@ class EpochAdministrationTest {
   }
 
   @Test
-  void initialisation_isTheFirstActivationOnly() {
-    database.execute("UPDATE durable.store SET active_epoch = NULL");
-
-    assertThat(administration.rotateEpoch(active, change(next)))
-        .isEqualTo(OperationResult.failure(Problem.EPOCH_MISMATCH));
-    assertThat(administration.initialiseEpoch(change(next)).isSuccess()).isTrue();
-    assertThat(administration.initialiseEpoch(change(next)).isSuccess()).as("again").isTrue();
-    assertThat(administration.initialiseEpoch(change(UUID.randomUUID())))
-        .isEqualTo(OperationResult.failure(Problem.EPOCH_MISMATCH));
-    assertThat(administration.status().activeEpoch()).contains(next);
+  void activeEpoch_cannotBeRemoved() {
+    assertThatThrownBy(() -> database.execute("UPDATE durable.store SET active_epoch = NULL"))
+        .hasMessageContaining("not-null");
   }
 
   @Test

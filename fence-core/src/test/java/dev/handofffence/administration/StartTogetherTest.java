@@ -2,12 +2,10 @@ package dev.handofffence.administration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Rival;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.administration.EpochChange;
 import dev.handofffence.internal.administration.RoleNames;
 import dev.handofffence.internal.administration.StoreAdministration;
 import dev.handofffence.testing.PostgresServer;
@@ -42,12 +40,11 @@ class StartTogetherTest {
   }
 
   @Test
-  void instances_migrateGrantAndInitialiseAnEmptyDatabaseTogether() throws Exception {
+  void instances_migrateAndGrantAnEmptyDatabaseTogether() throws Exception {
     String name = server.createDatabase();
     try {
       DataSource superuser = server.superuser(name);
       run(superuser, DurableDatabase.script("create-example-roles.sql"));
-      EpochChange first = EpochChange.of(UUID.randomUUID(), "deployer", "first deployment");
 
       together(
           () -> {
@@ -56,7 +53,6 @@ class StartTogetherTest {
                 StoreAdministration.of(
                     PostgresServer.actingAs(DurableDatabase.OWNER, server.superuser(name)));
             store.grantRoles(ROLES);
-            assertThat(store.initialiseEpoch(first)).matches(OperationResult::isSuccess);
             assertThat(store.status().outstanding()).isEmpty();
           });
     } finally {

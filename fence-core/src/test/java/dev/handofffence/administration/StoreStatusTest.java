@@ -35,16 +35,6 @@ class StoreStatusTest {
     assertThat(administration.storeId()).isEqualTo(database.store().storeId());
   }
 
-  @Test
-  void storeWithoutAnEpoch_isReadyToGetOne() {
-    database.execute("UPDATE durable.store SET active_epoch = NULL");
-
-    assertThat(administration.status().schema()).isEqualTo(SchemaState.READY);
-    assertThat(administration.status().activeEpoch()).isEmpty();
-    assertThat(administration.status().outstanding())
-        .containsExactly("no epoch is active: initialiseEpoch, or rotateEpoch after a restore");
-  }
-
   /** As every migration that makes something leaves it until the grants are run again. */
   @ParameterizedTest
   @CsvSource(
@@ -71,15 +61,14 @@ class StoreStatusTest {
     String services =
         "fence_it_dispatcher, fence_it_runtime, fence_it_operator, fence_it_retention";
     database.execute(
-        "REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM %1$s; REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM %1$s; UPDATE durable.store SET active_epoch = NULL"
+        "REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM %1$s; REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM %1$s"
             .formatted(services));
 
     assertThat(administration.status().schema()).isEqualTo(SchemaState.READY);
     assertThat(administration.status().outstanding())
-        .hasSize(2)
+        .hasSize(1)
         .anyMatch(
-            text -> text.contains("EXECUTE on lock_exclusively,") && text.endsWith(": grantRoles"))
-        .anyMatch(text -> text.contains("initialiseEpoch"));
+            text -> text.contains("EXECUTE on lock_exclusively,") && text.endsWith(": grantRoles"));
   }
 
   @Test

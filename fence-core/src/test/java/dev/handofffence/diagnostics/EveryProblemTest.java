@@ -39,7 +39,7 @@ class EveryProblemTest {
       case LEASE_EXPIRED -> scene.fenceAfter("dispatch", "lease_expires_at = clock_timestamp()");
       case AMBIGUOUS_OUTCOME -> scene.suspendedByAnExecutorThatThrows();
       case SCOPE_DISABLED -> scene.acceptanceInADisabledScope();
-      case EPOCH_MISMATCH -> scene.anotherEpochInitialised();
+      case EPOCH_MISMATCH -> scene.rotationOfAnInactiveEpoch();
       case CONTRACT_UNAVAILABLE -> scene.suspendedByACodecThatThrows();
       case WORK_TERMINAL -> scene.cancellationOfCanceledWork();
       case WORK_ABSENT -> scene.fenceAfter("work", "work_id = gen_random_uuid()");

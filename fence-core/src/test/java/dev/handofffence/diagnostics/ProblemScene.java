@@ -98,10 +98,11 @@ final class ProblemScene implements AutoCloseable {
     return thrownBy(() -> queue().acceptNow(SEND.request("c-2", "a note")));
   }
 
-  Problem anotherEpochInitialised() {
+  Problem rotationOfAnInactiveEpoch() {
     return refused(
         StoreAdministration.of(database.owner())
-            .initialiseEpoch(EpochChange.of(UUID.randomUUID(), "dora", "a mistake")));
+            .rotateEpoch(
+                UUID.randomUUID(), EpochChange.of(UUID.randomUUID(), "dora", "a mistake")));
   }
 
   Problem acceptanceInAnotherStore() {

@@ -83,7 +83,8 @@ class CommandsTest {
       }
     } else if (word.startsWith("-D")) {
       checkProperty(word.substring(2), command);
-    } else if (word.contains(":") && !word.startsWith("spring-boot:")) { // of the page's project
+    } else if (word.contains(":")
+        && !word.matches("(spring-boot|flyway):.*")) { // of the page's project
       String plugin = word.substring(0, word.indexOf(':')) + "-maven-plugin";
       assertThat(poms).as(command).contains("<artifactId>" + plugin + "</artifactId>");
     } else if (word.matches("[a-z][a-z-]*") && !Files.isDirectory(Page.REPOSITORY.resolve(word))) {

@@ -23,7 +23,6 @@ enum WrongFact {
       Problem.SCHEMA_TOO_NEW, Stage.STORE, store("schema_version = 2, oldest_writer = 2")),
   SCHEMA_INCONSISTENT(Problem.SCHEMA_INCONSISTENT, Stage.STORE, store("oldest_reader = 2")),
   OTHER_STORE(Problem.STORE_MISMATCH, Stage.STORE, store("store_id = gen_random_uuid()")),
-  NO_EPOCH(Problem.EPOCH_MISMATCH, Stage.STORE, store("active_epoch = NULL")),
   OTHER_EPOCH(Problem.EPOCH_MISMATCH, Stage.STORE, store("active_epoch = gen_random_uuid()")),
   SCOPE_ABSENT(
       Problem.SCOPE_ABSENT,

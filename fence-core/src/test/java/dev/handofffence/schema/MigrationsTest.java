@@ -53,7 +53,8 @@ class MigrationsTest {
   @Test
   void serverThatIsTooOld_isRefusedByTheFirstStatement() throws IOException {
     String script;
-    try (var in = getClass().getResourceAsStream("/durable/migration/V1__store.sql")) {
+    try (var in =
+        getClass().getResourceAsStream("/durable/migration/V1__handoff_fence_store.sql")) {
       script = new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
     String first = script.substring(script.indexOf("DO\n"), script.indexOf("$$;") + 3);

@@ -1,9 +1,7 @@
 package dev.handofffence.internal.administration;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.store.Logins;
 import dev.handofffence.store.WorkStore;
@@ -37,11 +35,9 @@ public final class Deployment implements WorkStore {
 
   @Override
   public WorkStore deploy() {
-    Migration.run(owner);
+    MigrationHistory.find(owner)
+        .ifPresentOrElse(history -> Migration.run(owner, history), administration::requireUsable);
     logins.or(this::granted).ifPresent(roles -> administration.grantRoles(names(roles)));
-    if (epoch().isEmpty()) {
-      initialise();
-    }
     return this;
   }
 
@@ -82,16 +78,6 @@ public final class Deployment implements WorkStore {
     return OwnerConnection.with(owner, "Looking for the owner", CatalogSql::currentRole);
   }
 
-  /** Another process may have been faster: then its epoch is as good. */
-  private void initialise() {
-    OperationResult<StoreIdentity> result =
-        administration.initialiseEpoch(
-            EpochChange.of(UUID.randomUUID(), "deployment", "the first deployment"));
-    if (!result.equals(OperationResult.failure(Problem.EPOCH_MISMATCH))) {
-      result.orElseThrow();
-    }
-  }
-
   @Override
   public UUID storeId() {
     return administration.storeId();
@@ -104,10 +90,7 @@ public final class Deployment implements WorkStore {
 
   @Override
   public UUID rotateEpoch(String actor, String reason) {
-    UUID active =
-        epoch()
-            .orElseThrow(
-                () -> new FenceException(Problem.EPOCH_MISMATCH, "no epoch was initialised"));
+    UUID active = epoch().orElseThrow(() -> new FenceException(Problem.SCHEMA_MISSING));
     return administration
         .rotateEpoch(active, EpochChange.of(UUID.randomUUID(), actor, reason))
         .orElseThrow()
@@ -130,9 +113,6 @@ public final class Deployment implements WorkStore {
     status
         .findings()
         .forEach(what -> findings.add(new Finding(what, Problem.SCHEMA_INCONSISTENT.fix())));
-    if (status.schema() == SchemaState.READY && status.activeEpoch().isEmpty()) {
-      findings.add(new Finding("no epoch is active", "Call WorkStore.deploy()."));
-    }
     return findings;
   }
 }

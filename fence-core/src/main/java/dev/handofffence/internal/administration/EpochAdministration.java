@@ -7,7 +7,6 @@ import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
@@ -30,30 +29,23 @@ public final class EpochAdministration {
 
   private EpochAdministration() {}
 
-  public static OperationResult<StoreIdentity> initialise(DataSource owner, EpochChange change) {
-    return activate(owner, EpochSql.INITIALISE, new Binds(), change);
-  }
-
   public static OperationResult<StoreIdentity> rotate(
       DataSource owner, UUID expected, EpochChange change) {
     if (expected.equals(change.epoch())) {
       throw new FenceException(
           Problem.INVALID_REQUEST, "the new epoch is the expected one; make a new one");
     }
-    return activate(owner, EpochSql.ROTATE, new Binds().set(EpochSql.EXPECTED, expected), change);
-  }
-
-  private static OperationResult<StoreIdentity> activate(
-      DataSource owner, Script script, Binds binds, EpochChange change) {
-    binds
-        .set(EpochSql.NEXT, change.epoch())
-        .set(EpochSql.ACTOR, change.actor())
-        .set(EpochSql.REASON, change.reason())
-        .set(StoreSql.PATIENCE, TimeUnit.MICROSECONDS.convert(change.patience()));
+    Binds binds =
+        new Binds()
+            .set(EpochSql.EXPECTED, expected)
+            .set(EpochSql.NEXT, change.epoch())
+            .set(EpochSql.ACTOR, change.actor())
+            .set(EpochSql.REASON, change.reason())
+            .set(StoreSql.PATIENCE, TimeUnit.MICROSECONDS.convert(change.patience()));
     return OwnerConnection.with(
         owner,
         "Changing the epoch",
-        connection -> send(connection, new RoundTrip().add(script, binds), change));
+        connection -> send(connection, new RoundTrip().add(EpochSql.ROTATE, binds), change));
   }
 
   private static OperationResult<StoreIdentity> send(

@@ -15,8 +15,6 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.UUID;
-import org.jooq.Condition;
-import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
@@ -31,32 +29,25 @@ final class EpochSql {
   private static final Param<UUID> NEXT_PARAM = param(NEXT, SQLDataType.UUID);
   private static final Param<UUID> EXPECTED_PARAM = param(EXPECTED, SQLDataType.UUID);
 
-  /** Activates the first epoch. */
-  static final Script INITIALISE =
-      script(STORE.ACTIVE_EPOCH.isNull(), inline((UUID) null, SQLDataType.UUID));
-
   /** Replaces the expected epoch. */
-  static final Script ROTATE = script(STORE.ACTIVE_EPOCH.eq(EXPECTED_PARAM), EXPECTED_PARAM);
+  static final Script ROTATE =
+      Script.of(
+          Statement.of(select(StoreSql.flushesCommit(true))),
+          StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
+          activate(),
+          StoreSql.READ);
 
   private EpochSql() {}
 
-  private static Script script(Condition expected, Field<UUID> previous) {
-    return Script.of(
-        Statement.of(select(StoreSql.flushesCommit(true))),
-        StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
-        activate(expected, previous),
-        StoreSql.READ);
-  }
-
   /** Store row and activation in one statement: never one without the other. */
-  private static Statement activate(Condition expected, Field<UUID> previous) {
+  private static Statement activate() {
     return Statement.of(
         with(name("activated")
                 .as(
                     update(STORE)
                         .set(STORE.ACTIVE_EPOCH, NEXT_PARAM)
                         .set(STORE.EPOCH_NO, STORE.EPOCH_NO.plus(inline(1)))
-                        .where(expected)
+                        .where(STORE.ACTIVE_EPOCH.eq(EXPECTED_PARAM))
                         .and(STORE.OLDEST_WRITER.le(inline(StoreCheck.SCHEMA_VERSION)))
                         .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
                         .returning(STORE.EPOCH_NO)))
@@ -66,7 +57,7 @@ final class EpochSql {
                 select(
                         Columns.column("activated", STORE.EPOCH_NO),
                         NEXT_PARAM,
-                        previous,
+                        EXPECTED_PARAM,
                         param(ACTOR, SQLDataType.VARCHAR),
                         param(REASON, SQLDataType.VARCHAR))
                     .from(name("activated"))));

@@ -13,7 +13,7 @@ final class Migration {
 
   private Migration() {}
 
-  static void run(DataSource owner) {
+  static void run(DataSource owner, MigrationHistory history) {
     try {
       Flyway.configure()
           .dataSource(owner)
@@ -21,8 +21,11 @@ final class Migration {
           .failOnMissingLocations(true)
           .outputQueryResults(false)
           .lockRetryCount(600) // one a second: another process may be at it
-          .schemas(StoreAdministration.SCHEMA)
-          .table(StoreAdministration.MIGRATIONS_TABLE)
+          .schemas(history.schema())
+          .table(history.table())
+          // The table may also list the application's migrations, with higher versions.
+          .ignoreMigrationPatterns("*:missing", "*:future")
+          .outOfOrder(!history.equals(MigrationHistory.DEFAULT))
           .load()
           .migrate();
     } catch (NoClassDefFoundError e) {

@@ -52,9 +52,6 @@ public final class SchemaInspection {
     if (!lacking.isEmpty()) {
       outstanding.add("no role has " + String.join(", ", lacking) + ": grantRoles");
     }
-    if (status.activeEpoch().isEmpty()) {
-      outstanding.add("no epoch is active: initialiseEpoch, or rotateEpoch after a restore");
-    }
     return new StoreStatus(
         status.schema(), status.storeId(), status.activeEpoch(), List.of(), outstanding);
   }
@@ -87,7 +84,7 @@ public final class SchemaInspection {
     return new StoreStatus(
         broken ? SchemaState.INCONSISTENT : versions,
         Optional.of(store.storeId()),
-        Optional.ofNullable(store.activeEpoch()),
+        Optional.of(store.activeEpoch()),
         findings,
         List.of());
   }

@@ -10,8 +10,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Administration of a store: look at it, grant its roles, initialise and rotate its epoch, and
- * check the credentials of its services. Opens a connection for each call. Thread-safe.
+ * Administration of a store: look at it, grant its roles, rotate its epoch, and check the
+ * credentials of its services. Opens a connection for each call. Thread-safe.
  *
  * <p>Migrations are applied with Flyway from {@link #MIGRATIONS}, by the owner role. An owner that
  * cannot log in is assumed by a connection option: {@code
@@ -29,7 +29,7 @@ public final class StoreAdministration {
   /** The schema that they create. */
   public static final String SCHEMA = "durable";
 
-  /** Flyway's history of them, inside the schema: it shares nothing with an application's own. */
+  /** The Flyway history table, inside the schema, of a store that the library creates. */
   public static final String MIGRATIONS_TABLE = "durable_schema_history";
 
   private final DataSource owner;
@@ -58,6 +58,11 @@ public final class StoreAdministration {
    * @throws FenceException DUR400 to DUR403 when the schema cannot be used
    */
   public UUID storeId() {
+    return requireUsable().storeId().orElseThrow();
+  }
+
+  /** Returns the status, or throws DUR400 to DUR403 when the schema cannot be used. */
+  StoreStatus requireUsable() {
     StoreStatus status = status();
     status
         .schema()
@@ -66,24 +71,11 @@ public final class StoreAdministration {
             problem -> {
               throw new FenceException(problem, observed(status.findings()));
             });
-    return status.storeId().orElseThrow();
+    return status;
   }
 
   private static @Nullable String observed(List<String> findings) {
     return findings.isEmpty() ? null : String.join("; ", findings);
-  }
-
-  /**
-   * Activates the first epoch of a store. Repeating it with the same epoch is harmless.
-   *
-   * @param change epoch, actor, reason and patience
-   * @return what runtimes are configured with; DUR108 when another epoch is active, or a schema
-   *     problem, with nothing changed
-   * @throws FenceException DUR100 when the epoch was active before
-   * @throws EpochLockedException when transactions are in the way until patience runs out
-   */
-  public OperationResult<StoreIdentity> initialiseEpoch(EpochChange change) {
-    return EpochAdministration.initialise(owner, change);
   }
 
   /**

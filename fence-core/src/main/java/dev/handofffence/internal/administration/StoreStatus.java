@@ -10,7 +10,7 @@ import java.util.UUID;
  *
  * @param schema whether this version of the library can use it
  * @param storeId identity that the first migration gave the database, once it is readable
- * @param activeEpoch the epoch that authorises runtimes; empty until one is initialised
+ * @param activeEpoch the epoch that authorises runtimes; empty when the store cannot be read
  * @param findings what is inconsistent, one sentence each; names of tables and triggers only
  * @param outstanding what is to be done in a schema that is ready before workers can run, one
  *     sentence each: grants that are missing, an epoch; names of the library's own objects only
@@ -27,7 +27,7 @@ public record StoreStatus(
    *
    * @param schema whether this version of the library can use it
    * @param storeId identity that the first migration gave the database, once it is readable
-   * @param activeEpoch the epoch that authorises runtimes; empty until one is initialised
+   * @param activeEpoch the epoch that authorises runtimes; empty when the store cannot be read
    * @param findings what is inconsistent, one sentence each; names of tables and triggers only
    * @param outstanding what is to be done in a schema that is ready before workers can run, one
    *     sentence each: grants that are missing, an epoch; names of the library's own objects only

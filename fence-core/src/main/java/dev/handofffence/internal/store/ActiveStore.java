@@ -36,9 +36,6 @@ public final class ActiveStore {
       throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
     }
     UUID active = epoch == null ? row.activeEpoch() : epoch;
-    if (active == null) {
-      throw new FenceException(Problem.EPOCH_MISMATCH, "no epoch was initialised");
-    }
     StoreIdentity wanted = StoreIdentity.of(storeId == null ? row.storeId() : storeId, active);
     StoreCheck.problem(row, wanted)
         .ifPresent(

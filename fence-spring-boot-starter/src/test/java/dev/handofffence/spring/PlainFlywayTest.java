@@ -1,0 +1,38 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.spring.SmallContext.OneDatabase;
+import dev.handofffence.testing.PostgresServer;
+import java.util.Map;
+import org.flywaydb.core.Flyway;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PlainFlywayTest {
+
+  @ParameterizedTest
+  @ValueSource(strings = {"check", "deploy"})
+  void storeMigratedWithFlywayDefaults_runsJobs(String mode) {
+    TestDatabase database = TestDatabase.create();
+    Flyway.configure()
+        .dataSource(
+            PostgresServer.shared()
+                .dataSource(database.name(), database.login(), TestDatabase.PASSWORD))
+        .locations("classpath:durable/migration")
+        .load()
+        .migrate();
+
+    try (var context =
+        SmallContext.start(database, Map.of("fence.schema", mode), OneDatabase.class, Ping.class)) {
+      WorkQueue queue = context.getBean(WorkQueue.class);
+      queue.acceptNow(Ping.CONTRACT.request("one", "1"));
+      Eventually.that(
+          () ->
+              assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
+                  .isEqualTo(WorkState.SUCCEEDED));
+    }
+  }
+}
