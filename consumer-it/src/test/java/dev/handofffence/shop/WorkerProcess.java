@@ -13,6 +13,7 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,6 +46,14 @@ final class WorkerProcess implements AutoCloseable {
 
   /** Starts a worker and returns when it has reached the point. */
   static WorkerProcess startAndStopAt(Point point, String database) throws IOException {
+    WorkerProcess worker =
+        new WorkerProcess(jvm(WorkerProcess.class, point.name(), database).start());
+    worker.await(point.name());
+    return worker;
+  }
+
+  /** Configures a JVM with the class path and database server of the tests. */
+  static ProcessBuilder jvm(Class<?> main, String... arguments) {
     ProcessBuilder builder =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -54,14 +63,11 @@ final class WorkerProcess implements AutoCloseable {
                 "-Dorg.jooq.no-tips=true",
                 "-cp",
                 classPath(),
-                WorkerProcess.class.getName(),
-                point.name(),
-                database)
+                main.getName())
             .redirectError(ProcessBuilder.Redirect.INHERIT);
     builder.environment().put("FENCE_TEST_JDBC_URL", PostgresServer.shared().setting());
-    WorkerProcess worker = new WorkerProcess(builder.start());
-    worker.await(point.name());
-    return worker;
+    builder.command().addAll(List.of(arguments));
+    return builder;
   }
 
   /** The tests may run as a module, whose classes are in several places. */

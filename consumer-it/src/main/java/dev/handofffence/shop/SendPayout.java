@@ -1,0 +1,98 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkExit.failedWithoutEffect;
+import static dev.handofffence.WorkExit.retryBeforeEffect;
+import static dev.handofffence.WorkExit.succeeded;
+import static dev.handofffence.shop.db.Tables.PAYOUT_AUTHORITY;
+import static dev.handofffence.shop.db.Tables.PAYOUT_LEDGER;
+import static java.lang.System.Logger.Level.WARNING;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.HandoffFence;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import java.io.IOException;
+import java.util.concurrent.CancellationException;
+import org.jooq.DSLContext;
+
+/**
+ * Pays a seller, calling the fence in a transaction that the application owns. Explained in
+ * docs/fence-execute.md.
+ */
+record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecutor<Payout, String> {
+
+  static final WorkContract<Payout, String> CONTRACT =
+      WorkContract.of("send-payout", Payout.class, String.class, PROVIDER_KEYED);
+
+  private static final System.Logger LOG = System.getLogger(SendPayout.class.getName());
+
+  @Override
+  public WorkContract<Payout, String> contract() {
+    return CONTRACT;
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<Payout, String> work) throws IOException {
+    HandoffFence fence = work.fence();
+    CancellationToken cancellation = work.cancellation();
+    try {
+      OperationResult<HandoffResult> result =
+          dsl.transactionResult(
+              cfg -> {
+                var decision =
+                    fence.execute(
+                        cfg, (tx, token) -> authorizeAndRecord(tx.dsl(), work), cancellation);
+                cancellation.throwIfCancelled(); // before the commit
+                return decision;
+              });
+      if (result instanceof OperationResult.Failure<HandoffResult> refused) {
+        return retryBeforeEffect(refused.problem().code());
+      }
+      if (!result.orElseThrow().handoffPrepared()) {
+        return failedWithoutEffect("payout_denied");
+      }
+      fence.requireCommitted(result.orElseThrow());
+      cancellation.throwIfCancelled(); // before the send
+    } catch (CancellationException e) {
+      return retryBeforeEffect("canceled");
+    } catch (RuntimeException e) {
+      LOG.log(WARNING, "Handoff failed; nothing was sent", e);
+      return retryBeforeEffect("handoff_failed");
+    }
+    return succeeded(provider.send(work.providerKey(), work.payload()));
+  }
+
+  /** The fence's callback: locks the authority row, then writes the ledger conditionally. */
+  static boolean authorizeAndRecord(DSLContext tx, Work<Payout, String> work) {
+    Payout payout = work.payload();
+    var authority =
+        tx.selectFrom(PAYOUT_AUTHORITY)
+            .where(PAYOUT_AUTHORITY.SCOPE_ID.eq(work.scope()))
+            .and(PAYOUT_AUTHORITY.SELLER_ID.eq(payout.sellerId()))
+            .forUpdate()
+            .fetchOne();
+    if (authority == null || !authority.getAuthorized()) {
+      return false;
+    }
+    int inserted =
+        tx.insertInto(PAYOUT_LEDGER)
+            .set(PAYOUT_LEDGER.SCOPE_ID, work.scope())
+            .set(PAYOUT_LEDGER.PAYOUT_ID, payout.id())
+            .set(PAYOUT_LEDGER.PROVIDER_KEY, work.providerKey())
+            .onConflictDoNothing()
+            .execute();
+    // A row with this provider key was written by an earlier attempt of the same job.
+    return inserted == 1
+        || tx.fetchExists(
+            PAYOUT_LEDGER,
+            PAYOUT_LEDGER.SCOPE_ID.eq(work.scope()),
+            PAYOUT_LEDGER.PAYOUT_ID.eq(payout.id()),
+            PAYOUT_LEDGER.PROVIDER_KEY.eq(work.providerKey()));
+  }
+}

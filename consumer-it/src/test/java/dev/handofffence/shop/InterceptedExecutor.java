@@ -1,0 +1,85 @@
+package dev.handofffence.shop;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.HandoffFence;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * Runs an unmodified executor against the real fence and injects an action at one point.
+ *
+ * @param action receives the source of the executor's token, which also follows the worker's token
+ */
+record InterceptedExecutor(
+    WorkExecutor<Payout, String> executor, Point point, Consumer<CancellationSource> action)
+    implements WorkExecutor<Payout, String> {
+
+  enum Point {
+    BEFORE_FENCE,
+    BEFORE_COMMIT,
+    BEFORE_SEND
+  }
+
+  @Override
+  public WorkContract<Payout, String> contract() {
+    return executor.contract();
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<Payout, String> work) throws Exception {
+    try (CancellationSource source = CancellationSource.linkedTo(work.cancellation())) {
+      return execute(work, source);
+    }
+  }
+
+  private WorkExit<String> execute(WorkContext<Payout, String> work, CancellationSource source)
+      throws Exception {
+    HandoffFence fence =
+        intercept(
+            HandoffFence.class,
+            work.fence(),
+            (method, result) -> {
+              reach(method.equals("execute") ? Point.BEFORE_COMMIT : Point.BEFORE_SEND, source);
+              return result;
+            });
+    reach(Point.BEFORE_FENCE, source);
+    return executor.execute(
+        intercept(
+            WorkContext.class,
+            work,
+            (method, result) ->
+                switch (method) {
+                  case "fence" -> fence;
+                  case "cancellation" -> source.token();
+                  default -> result;
+                }));
+  }
+
+  private void reach(Point reached, CancellationSource source) {
+    if (reached == point) {
+      action.accept(source);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // the proxy implements the target's interface
+  private static <T> T intercept(
+      Class<?> type, T target, BiFunction<String, Object, Object> afterCall) {
+    return (T)
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              try {
+                return afterCall.apply(method.getName(), method.invoke(target, arguments));
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+}

@@ -1,0 +1,260 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.shop.InterceptedExecutor.Point.BEFORE_COMMIT;
+import static dev.handofffence.shop.InterceptedExecutor.Point.BEFORE_FENCE;
+import static dev.handofffence.shop.InterceptedExecutor.Point.BEFORE_SEND;
+import static dev.handofffence.shop.PayoutDatabase.OPERATOR;
+import static dev.handofffence.shop.PayoutDatabase.OTHER_SCOPE;
+import static dev.handofffence.shop.PayoutDatabase.OWNER;
+import static dev.handofffence.shop.PayoutDatabase.RUNTIME;
+import static dev.handofffence.shop.PayoutDatabase.SCOPE;
+import static dev.handofffence.shop.PayoutDatabase.SELLER;
+import static dev.handofffence.shop.SendPayout.CONTRACT;
+import static dev.handofffence.shop.db.Tables.PAYOUT_AUTHORITY;
+import static dev.handofffence.shop.db.Tables.PAYOUT_LEDGER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.Work;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.shop.db.durable.Routines;
+import dev.handofffence.test.FakeProvider;
+import dev.handofffence.test.TestWorker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jooq.exception.DataAccessException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * {@code fence.execute} in the application's transaction, as a restricted role under row-level
+ * security.
+ */
+@Timeout(600)
+class SendPayoutTest {
+
+  private static final String KEY = "payout-1";
+  private static final Payout PAYOUT = new Payout(KEY, SELLER, 25_000);
+  private static final int CRASH_EXIT_CODE = 42;
+
+  private final PayoutDatabase database = PayoutDatabase.create();
+  private final WorkQueue queue = database.queue();
+  private final FakeProvider<String> provider = FakeProvider.answering(() -> "po_1");
+
+  enum Api {
+    JOOQ,
+    JDBC
+  }
+
+  @BeforeEach
+  void enqueuePayout() {
+    queue.acceptNow(CONTRACT.request(KEY, PAYOUT));
+  }
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void prepared_commitsTheLedgerRowThenSends(Api api) {
+    List<UUID> ledgerDuringSend = new ArrayList<>();
+    provider.beSlow(() -> ledgerDuringSend.addAll(database.ledger()));
+
+    database.runOnce(executor(api));
+
+    assertPaidOnce();
+    assertThat(ledgerDuringSend).containsExactly(job().providerKey());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void denied_sendsNothing(Api api) {
+    database.runOnce(new InterceptedExecutor(executor(api), BEFORE_FENCE, source -> revoke()));
+
+    assertNoHandoff();
+    assertThat(job().state()).isEqualTo(WorkState.FAILED);
+    assertThat(job().code()).contains("payout_denied");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void refused_sendsNothing(Api api) {
+    WorkOperator operator = WorkOperator.of(database.as(OPERATOR));
+    Decision audit = Decision.because("account closed").by("anna");
+
+    database.runOnce(
+        new InterceptedExecutor(
+            executor(api), BEFORE_FENCE, source -> operator.disable(SCOPE, audit)));
+
+    assertNoHandoff();
+    assertThat(job().state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void canceledBeforeCommit_rollsBack(Api api) {
+    database.runOnce(
+        new InterceptedExecutor(executor(api), BEFORE_COMMIT, CancellationSource::cancel));
+
+    assertNoHandoff();
+    assertThat(job().code()).contains("canceled");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void canceledAfterCommit_sendsNothing(Api api) {
+    database.runOnce(new InterceptedExecutor(executor(api), BEFORE_SEND, this::cancelAndAwait));
+
+    assertThat(provider.calls()).isEmpty();
+    assertThat(database.ledger()).containsExactly(job().providerKey());
+    assertThat(job().state()).isEqualTo(WorkState.CANCELED);
+  }
+
+  @Test
+  void secondJobForTheSamePayout_isDenied() {
+    database.runOnce(executor(Api.JOOQ));
+    queue.acceptNow(CONTRACT.request("resubmitted", PAYOUT));
+
+    database.runOnce(executor(Api.JOOQ));
+
+    assertPaidOnce();
+    assertThat(queue.find(CONTRACT, "resubmitted").orElseThrow().code()).contains("payout_denied");
+  }
+
+  @Test
+  void authorityRow_isLockedUntilCommit() {
+    var unlocked =
+        database
+            .superuser()
+            .select(PAYOUT_AUTHORITY.SCOPE_ID)
+            .from(PAYOUT_AUTHORITY)
+            .forNoKeyUpdate()
+            .skipLocked();
+    List<String> scopes = new ArrayList<>();
+
+    database.runOnce(
+        new InterceptedExecutor(
+            executor(Api.JOOQ),
+            BEFORE_COMMIT,
+            source -> scopes.addAll(unlocked.fetchInto(String.class))));
+
+    assertThat(scopes).containsExactly(OTHER_SCOPE);
+  }
+
+  @Test
+  @Tag("slow")
+  void crashBetweenCommitAndSend_isPaidOnce() throws Exception {
+    Process worker = WorkerProcess.jvm(CrashingWorker.class, database.name()).start();
+    try {
+      assertThat(worker.waitFor()).isEqualTo(CRASH_EXIT_CODE);
+    } finally {
+      worker.destroyForcibly();
+    }
+    assertThat(database.ledger()).containsExactly(job().providerKey());
+    assertThat(job().result()).isEmpty();
+
+    TestWorker.on(queue, database.as(OWNER))
+        .register(executor(Api.JOOQ))
+        .advance(Duration.ofHours(1));
+
+    assertPaidOnce();
+  }
+
+  @Test
+  void runtimeRole_isConfinedToTheCurrentScope() {
+    assertThat(database.runtime().fetchCount(PAYOUT_AUTHORITY)).isZero();
+    assertForbidden(() -> database.runtime().deleteFrom(PAYOUT_LEDGER).execute());
+    assertForbidden(
+        () -> database.runtime().execute("ALTER TABLE payout_ledger DISABLE ROW LEVEL SECURITY"));
+    database
+        .runtime()
+        .transaction(
+            tx -> {
+              Routines.readScope(tx, SCOPE);
+              assertThat(tx.dsl().fetchValues(PAYOUT_AUTHORITY.SCOPE_ID)).containsExactly(SCOPE);
+              var insert =
+                  tx.dsl().insertInto(PAYOUT_LEDGER).values(OTHER_SCOPE, KEY, UUID.randomUUID());
+              assertForbidden(() -> tx.dsl().transaction(savepoint -> insert.execute()));
+            });
+  }
+
+  private WorkExecutor<Payout, String> executor(Api api) {
+    PayoutProvider client = (key, payout) -> provider.call(key);
+    return switch (api) {
+      case JOOQ -> new SendPayout(database.runtime(), client);
+      case JDBC -> new JdbcSendPayout(database.as(RUNTIME), client);
+    };
+  }
+
+  private Work<Payout, String> job() {
+    return queue.find(CONTRACT, KEY).orElseThrow();
+  }
+
+  private void revoke() {
+    database
+        .runtime()
+        .transaction(
+            tx -> {
+              Routines.readScope(tx, SCOPE);
+              tx.dsl().update(PAYOUT_AUTHORITY).set(PAYOUT_AUTHORITY.AUTHORIZED, false).execute();
+            });
+  }
+
+  /** Cancels the job through the queue and waits until the worker has observed it. */
+  private void cancelAndAwait(CancellationSource source) {
+    CompletableFuture<Boolean> observed = new CompletableFuture<>();
+    source.token().onCancel(() -> observed.complete(true));
+    database.runtime().transaction(tx -> queue.in(tx).cancel(CONTRACT, KEY));
+    observed.completeOnTimeout(false, 5, TimeUnit.MINUTES).join();
+  }
+
+  private void assertPaidOnce() {
+    Work<Payout, String> job = job();
+    assertThat(provider.calls()).containsExactly(job.providerKey());
+    assertThat(database.ledger()).containsExactly(job.providerKey());
+    assertThat(job.result()).contains("po_1");
+  }
+
+  private void assertNoHandoff() {
+    assertThat(provider.calls()).isEmpty();
+    assertThat(database.ledger()).isEmpty();
+  }
+
+  private static void assertForbidden(Runnable statement) {
+    assertThatThrownBy(statement::run)
+        .isInstanceOfSatisfying(
+            DataAccessException.class, e -> assertThat(e.sqlState()).isEqualTo("42501"));
+  }
+
+  /** A worker whose JVM halts after the handoff has committed, before the request is sent. */
+  static final class CrashingWorker {
+
+    private CrashingWorker() {}
+
+    public static void main(String[] args) {
+      PayoutDatabase database = new PayoutDatabase(args[0]);
+      PayoutProvider crash =
+          (key, payout) -> {
+            Runtime.getRuntime().halt(CRASH_EXIT_CODE);
+            throw new AssertionError("unreachable");
+          };
+      database.runOnce(new SendPayout(database.runtime(), crash));
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package dev.handofffence.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.documents.Page.Block;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Code blocks that name a file of the example application match the code that its tests run. */
+class ExcerptsTest {
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "main/java/dev/handofffence/shop/SendPayout.java",
+        "main/resources/db/migration/V2__payouts.sql",
+        "test/java/dev/handofffence/shop/JdbcSendPayout.java"
+      })
+  void excerpts_matchTheSource(String file) throws IOException {
+    Path source = Page.REPOSITORY.resolve("consumer-it/src").resolve(file);
+    List<String> excerpts =
+        Page.all().stream()
+            .flatMap(page -> page.blocks().stream())
+            .filter(block -> block.file().equals(source.getFileName().toString()))
+            .map(Block::text)
+            .map(ExcerptsTest::normalize)
+            .toList();
+
+    assertThat(excerpts).isNotEmpty();
+    assertThat(normalize(Files.readString(source))).contains(excerpts);
+  }
+
+  private static String normalize(String code) {
+    return code.replaceAll("//.*|\\s", "");
+  }
+}
