@@ -13,9 +13,13 @@ import org.jooq.Configuration;
  * closes what it is given. The native locks it takes stay until the caller ends the transaction.
  * Call it before taking application locks.
  *
- * <p>It puts back every setting but one. Where {@code idle_in_transaction_session_timeout} is 0, a
- * transaction with a handoff gets a limit of one minute until its end: PostgreSQL then ends the
- * session of a process that has stopped, and others can take its Work. Any other value stays.
+ * <p>The fence changes none of the caller's timeouts. It logs one warning per queue if {@code
+ * lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is 0,
+ * because a stalled process can then block its job indefinitely.
+ *
+ * <p>The {@link org.jooq.ExecuteListener}s and SQL logging of the caller's Configuration see each
+ * round trip as one query. They cannot rewrite or veto it, and their runtime exceptions are logged
+ * and ignored. Other jOOQ settings apply only to the callback.
  *
  * <p>Each call costs two network round trips and two savepoints: about 30 calls in one transaction
  * are the most before PostgreSQL's cache of subtransactions overflows, which is logged. The driver

@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import dev.handofffence.internal.queue.QueueBuilder;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -89,6 +90,36 @@ public interface WorkQueue {
 
     /** Sets how handoffs and notices begin transactions; on the data source by default. */
     Builder transactions(Transactions transactions);
+
+    /**
+     * Sets {@code lock_timeout} for each transaction that {@link Handoff#thenSend} begins (protocol
+     * section 6). The default is the session's value, or 10 s if that is 0. If it expires, nothing
+     * is sent and the retry policy applies. Does not affect {@link HandoffFence#execute}.
+     *
+     * @param timeout 1 ms to 1 day, and below the handoff statement timeout (30 s unless set);
+     *     otherwise {@link #build} throws DUR100
+     */
+    Builder handoffLockTimeout(Duration timeout);
+
+    /**
+     * Sets {@code statement_timeout} for each transaction that {@link Handoff#thenSend} begins
+     * (protocol section 6). The default is the session's value, or 30 s if that is 0. If it
+     * expires, nothing is sent and the retry policy applies. Does not affect {@link
+     * HandoffFence#execute}.
+     *
+     * @param timeout 1 ms to 1 day; otherwise {@link #build} throws DUR100
+     */
+    Builder handoffStatementTimeout(Duration timeout);
+
+    /**
+     * Sets {@code idle_in_transaction_session_timeout} for each transaction that {@link
+     * Handoff#thenSend} begins (protocol section 6). The default is the session's value, or 60 s if
+     * that is 0. If it expires, nothing is sent and the retry policy applies. Does not affect
+     * {@link HandoffFence#execute}.
+     *
+     * @param timeout 1 ms to 1 day; otherwise {@link #build} throws DUR100
+     */
+    Builder handoffIdleTimeout(Duration timeout);
 
     /** Pins the store; by default the one of the database. */
     Builder store(UUID storeId);

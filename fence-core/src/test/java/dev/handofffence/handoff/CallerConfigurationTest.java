@@ -11,8 +11,6 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.PermittedWork.Row;
 import dev.handofffence.fixture.Rival;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jooq.Configuration;
@@ -22,6 +20,7 @@ import org.jooq.SQLDialect;
 import org.jooq.Transaction;
 import org.jooq.TransactionContext;
 import org.jooq.TransactionProvider;
+import org.jooq.conf.InvocationOrder;
 import org.jooq.conf.MappedSchema;
 import org.jooq.conf.ParamType;
 import org.jooq.conf.RenderMapping;
@@ -35,6 +34,8 @@ import org.jooq.impl.DataSourceConnectionProvider;
 import org.jooq.impl.DefaultConfiguration;
 import org.jooq.impl.DefaultConnectionProvider;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.TransactionDefinition;
@@ -135,29 +136,16 @@ class CallerConfigurationTest extends HandoffScene {
     }
   }
 
-  @Test
-  void callersListeners_seeNothingOfTheFence() throws Exception {
-    List<String> seen = new ArrayList<>();
-    try (var connection = database.runtime().getConnection()) {
-      Configuration configuration =
-          new DefaultConfiguration()
-              .set(SQLDialect.POSTGRES)
-              .set(new DefaultConnectionProvider(connection))
-              .set(ExecuteListener.onExecuteStart(context -> seen.add(context.sql())));
-      assertPrepared(
-          "listener", () -> DSL.using(configuration).transactionResult(tx -> hand(tx, "listener")));
-    }
-    assertThat(seen).singleElement().asString().contains("app.ledger");
-  }
-
   /** The caller's own statements fail silently; the fence's never do. */
-  @Test
-  void settingThatSwallowsErrors_swallowsNoneOfTheFence() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void settingThatSwallowsErrors_swallowsNoneOfTheFence(boolean hasListener) throws Exception {
     Settings silent = new Settings().withThrowExceptions(ThrowExceptions.THROW_NONE);
     try (var connection = database.runtime().getConnection();
         Rival rival = Rival.open(database)) {
       rival.hold(work, Set.of(Row.WORK));
       DSLContext dsl = DSL.using(connection, SQLDialect.POSTGRES, silent);
+      addListenerIf(hasListener, dsl);
       dsl.execute("SET lock_timeout = '5ms'");
       assertThatThrownBy(() -> dsl.transactionResult(tx -> hand(tx, "silent")))
           .isInstanceOfSatisfying(
@@ -165,14 +153,17 @@ class CallerConfigurationTest extends HandoffScene {
     }
   }
 
-  @Test
-  void hostileSettings_changeNothing() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void hostileSettings_changeNothing(boolean hasListener) throws Exception {
     Settings hostile =
         new Settings()
             .withStatementType(StatementType.STATIC_STATEMENT)
             .withThrowExceptions(ThrowExceptions.THROW_NONE)
             .withQueryTimeout(1)
             .withFetchSize(1)
+            .withExecuteListenerStartInvocationOrder(InvocationOrder.REVERSE)
+            .withExecuteListenerEndInvocationOrder(InvocationOrder.REVERSE)
             .withParamType(ParamType.INLINED)
             .withRenderNameCase(RenderNameCase.UPPER)
             .withRenderSchema(false)
@@ -181,7 +172,10 @@ class CallerConfigurationTest extends HandoffScene {
                     .withSchemata(new MappedSchema().withInput("durable").withOutput("nowhere")));
     try (var connection = database.runtime().getConnection()) {
       DSLContext dsl = DSL.using(connection, SQLDialect.DEFAULT, hostile);
-      assertPrepared("hostile", () -> dsl.transactionResult(tx -> hand(tx, "hostile")));
+      addListenerIf(hasListener, dsl);
+      assertPrepared(
+          "hostile " + hasListener,
+          () -> dsl.transactionResult(tx -> hand(tx, "hostile " + hasListener)));
     }
   }
 
@@ -249,6 +243,12 @@ class CallerConfigurationTest extends HandoffScene {
             .dsl()
             .execute("INSERT INTO app.ledger VALUES ('" + operation + "') ON CONFLICT DO NOTHING")
         == 1;
+  }
+
+  private static void addListenerIf(boolean wanted, DSLContext dsl) {
+    if (wanted) {
+      dsl.configuration().set(ExecuteListener.onExecuteStart(context -> {}));
+    }
   }
 
   private HikariDataSource pool() {

@@ -3,14 +3,21 @@ package dev.handofffence.handoff;
 import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.CancellationToken;
+import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.internal.handoff.FenceSettings;
+import dev.handofffence.internal.handoff.Invocation;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the application has set for its connection and session stays as it was. */
 class CallersSettingsTest extends HandoffScene {
 
-  private static final String IDLE_LIMIT = "idle_in_transaction_session_timeout";
+  private static final List<String> TIMEOUTS =
+      List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
 
   /** Restoring the transaction has a network timeout of its own. */
   @ParameterizedTest
@@ -23,49 +30,61 @@ class CallersSettingsTest extends HandoffScene {
     assertThat(caller.connection().getNetworkTimeout()).isEqualTo(60_000);
   }
 
-  /**
-   * A worker that stands still in the middle of its handoff loses its session, and with it the
-   * locks that keep others from its Work: also without PostgreSQL's limit, which is 0.
-   */
-  @Test
-  void sessionWithoutALimitOfItsIdleTime_hasOneWhileTheHandoffIsOpen() throws Exception {
-    setIdleLimit("0");
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "5min"})
+  void timeouts_areNotChanged(String value) throws Exception {
+    setTimeouts(value);
+    hand((tx, token) -> {
+          assertTimeouts(value);
+          return record(tx, "timeouts " + value);
+        })
+        .orElseThrow();
+    assertTimeouts(value);
+  }
 
-    hand(
-        (tx, token) -> {
-          assertThat(idleLimit()).isEqualTo("1min");
-          return record(tx, "idle");
-        });
-    assertThat(idleLimit()).as("until the commit the locks are held").isEqualTo("1min");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout"})
+  void unboundedTimeout_isLoggedOnce(String name) throws Exception {
+    setTimeouts("5min");
+    caller.execute("SET " + name + " = 0");
+    assertThat(logOfTwoHandoffs()).containsOnlyOnce("block its job indefinitely");
+  }
+
+  @Test
+  void boundedTimeouts_areNotLogged() throws Exception {
+    setTimeouts("5min");
+    assertThat(logOfTwoHandoffs()).doesNotContain("block its job indefinitely");
+  }
+
+  private String logOfTwoHandoffs() throws Exception {
+    FenceSettings queue = FenceSettings.anyEndpoint();
+    try (CapturedLog log = CapturedLog.start()) {
+      for (int call = 0; call < 2; call++) {
+        Invocation invocation = work.invocation(database.store(), queue);
+        invocation
+            .run(
+                () ->
+                    invocation
+                        .fence()
+                        .execute(
+                            caller.connection(), (tx, token) -> true, CancellationToken.none()))
+            .orElseThrow();
+      }
+      return log.text();
+    }
+  }
+
+  private void setTimeouts(String value) throws Exception {
+    for (String name : TIMEOUTS) {
+      caller.execute("SET " + name + " = '" + value + "'");
+    }
     caller.commit();
-    assertThat(idleLimit()).isEqualTo("0");
   }
 
-  @Test
-  void sessionWithALimitOfItsIdleTime_keepsIt() throws Exception {
-    setIdleLimit("5min");
-
-    hand((tx, token) -> idleLimit().equals("5min"));
-
-    assertThat(idleLimit()).isEqualTo("5min");
-  }
-
-  @Test
-  void refusedCall_limitsNothing() throws Exception {
-    setIdleLimit("0");
-    work.delete(dev.handofffence.fixture.PermittedWork.Row.PERMIT);
-
-    handWithoutReachingTheCallback();
-
-    assertThat(idleLimit()).isEqualTo("0");
-  }
-
-  private void setIdleLimit(String value) throws Exception {
-    caller.execute("SET " + IDLE_LIMIT + " = '" + value + "'");
-    caller.commit();
-  }
-
-  private String idleLimit() throws java.sql.SQLException {
-    return caller.ask("SHOW " + IDLE_LIMIT);
+  private void assertTimeouts(String value) throws Exception {
+    for (String name : TIMEOUTS) {
+      assertThat(caller.ask("SHOW " + name)).as(name).isEqualTo(value);
+    }
   }
 }

@@ -8,6 +8,12 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork.Row;
 import dev.handofffence.testing.WireCount;
 import dev.handofffence.testing.WireProxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.jooq.Configuration;
+import org.jooq.ExecuteListener;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +46,7 @@ class RoundTripTest extends HandoffScene {
         "preferQueryMode=extended",
         "preferQueryMode=extendedForPrepared",
         "defaultRowFetchSize=1",
+        "stringtype=unspecified",
         "binaryTransfer=false"
       })
   void success_takesTwoRoundTripsFromTheFirstCallOn(String option) throws Exception {
@@ -60,6 +67,14 @@ class RoundTripTest extends HandoffScene {
     try (CallerSession session = session(option)) {
       for (int call = 0; call < 10; call++) {
         assertThat(call(session, true).roundTrips()).as("call %s", call).isEqualTo(2);
+        session.commit();
+      }
+    }
+    try (CallerSession session = session(option)) {
+      for (int call = 0; call < 10; call++) {
+        assertThat(callWithListener(session).roundTrips())
+            .as("with a listener, call %s", call)
+            .isEqualTo(2);
         session.commit();
       }
     }
@@ -107,6 +122,7 @@ class RoundTripTest extends HandoffScene {
         session.commit();
       }
       assertThat(call(session, true).parses()).isZero();
+      assertThat(callWithListener(session).parses()).isZero();
     }
   }
 
@@ -115,6 +131,22 @@ class RoundTripTest extends HandoffScene {
     session.execute("SELECT 1");
     return proxy.count(
         () -> work.handOff(session.connection(), (tx, token) -> answer, CancellationToken.none()));
+  }
+
+  private WireCount callWithListener(CallerSession session) throws Exception {
+    List<String> seen = new ArrayList<>();
+    Configuration jooq =
+        DSL.using(session.connection(), SQLDialect.POSTGRES)
+            .configuration()
+            .derive(ExecuteListener.onExecuteEnd(context -> seen.add(context.sql())));
+    session.execute("SELECT 1");
+    WireCount count =
+        proxy.count(
+            () ->
+                work.run(
+                    fence -> fence.execute(jooq, (tx, token) -> true, CancellationToken.none())));
+    assertThat(seen).hasSize(2);
+    return count;
   }
 
   private CallerSession session(String... options) throws Exception {

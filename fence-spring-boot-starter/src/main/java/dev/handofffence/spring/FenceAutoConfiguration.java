@@ -73,6 +73,10 @@ class FenceAutoConfiguration {
                     SingletonSupplier.of(() -> settings(jooq))));
     Optional.ofNullable(properties.storeId()).ifPresent(queue::store);
     Optional.ofNullable(properties.epoch()).ifPresent(queue::epoch);
+    Optional.ofNullable(properties.handoff().lockTimeout()).ifPresent(queue::handoffLockTimeout);
+    Optional.ofNullable(properties.handoff().statementTimeout())
+        .ifPresent(queue::handoffStatementTimeout);
+    Optional.ofNullable(properties.handoff().idleTimeout()).ifPresent(queue::handoffIdleTimeout);
     listeners.orderedStream().forEach(queue::listener);
     return queue.build();
   }

@@ -21,6 +21,7 @@ record FenceProperties(
     @Nullable UUID storeId,
     @Nullable UUID epoch,
     @DefaultValue WorkerSettings worker,
+    @DefaultValue HandoffSettings handoff,
     @DefaultValue Tracing tracing,
     @Nullable Login owner,
     @Nullable Login dispatcher,
@@ -47,6 +48,12 @@ record FenceProperties(
       @DefaultValue("true") boolean enabled,
       @Nullable Integer concurrency,
       @Nullable String name) {}
+
+  /** Timeouts of the handoff transactions that the library begins; null for the default. */
+  record HandoffSettings(
+      @Nullable Duration lockTimeout,
+      @Nullable Duration statementTimeout,
+      @Nullable Duration idleTimeout) {}
 
   /** How the traces of an attempt and of its request belong together. */
   record Tracing(@DefaultValue("link") Relation relation) {

@@ -34,8 +34,8 @@ final class HandWrittenFence implements AutoCloseable {
         pg_current_xact_id()::text::bigint,
         CASE WHEN %s THEN pg_advisory_xact_lock_shared(7521414230330205697) END IS NOT NULL,
         set_config('durable.scopes', :scopes, true), set_config('durable.handoff', '', true),
-        CASE WHEN current_setting('idle_in_transaction_session_timeout') = '0'
-          THEN set_config('idle_in_transaction_session_timeout', '60000', true) END
+        '0' IN (current_setting('lock_timeout'), current_setting('statement_timeout'),
+          current_setting('idle_in_transaction_session_timeout'))
       """
           .formatted(USABLE);
 

@@ -3,12 +3,12 @@ package dev.handofffence.internal.administration;
 import dev.handofffence.FenceException;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
-import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -70,11 +70,11 @@ public final class EpochAdministration {
 
   /** The active epoch decides, so that a repeated command is as good as the first. */
   private static OperationResult<StoreIdentity> judge(
-      @Nullable StoreRow store, EpochChange change) {
+      @Nullable StoreRecord store, EpochChange change) {
     if (store == null) {
       return OperationResult.failure(Problem.SCHEMA_INCONSISTENT);
     }
-    StoreIdentity wanted = StoreIdentity.of(store.storeId(), change.epoch());
+    StoreIdentity wanted = StoreIdentity.of(store.getStoreId(), change.epoch());
     return StoreCheck.problem(store, wanted)
         .map(OperationResult::<StoreIdentity>failure)
         .orElseGet(() -> OperationResult.success(wanted));

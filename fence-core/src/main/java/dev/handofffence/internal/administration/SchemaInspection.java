@@ -2,9 +2,9 @@ package dev.handofffence.internal.administration;
 
 import dev.handofffence.Problem;
 import dev.handofffence.generated.Durable;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
-import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -74,7 +74,7 @@ public final class SchemaInspection {
   /**
    * An older schema lacks things and a newer one may have dropped some: its version comes first.
    */
-  private static StoreStatus status(@Nullable StoreRow store, List<String> findings) {
+  private static StoreStatus status(@Nullable StoreRecord store, List<String> findings) {
     if (store == null) {
       return unreadable(SchemaState.INCONSISTENT, List.of("store: the row is absent"));
     }
@@ -83,8 +83,8 @@ public final class SchemaInspection {
     boolean broken = versions == SchemaState.READY && !findings.isEmpty();
     return new StoreStatus(
         broken ? SchemaState.INCONSISTENT : versions,
-        Optional.of(store.storeId()),
-        Optional.of(store.activeEpoch()),
+        Optional.of(store.getStoreId()),
+        Optional.of(store.getActiveEpoch()),
         findings,
         List.of());
   }

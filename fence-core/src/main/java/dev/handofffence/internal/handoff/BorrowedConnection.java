@@ -1,5 +1,6 @@
 package dev.handofffence.internal.handoff;
 
+import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.transaction.CallersTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,10 +18,15 @@ final class BorrowedConnection implements AutoCloseable {
 
   private final @Nullable Configuration configuration;
   private final Connection connection;
+  private final SqlSession session;
 
   private BorrowedConnection(@Nullable Configuration configuration, Connection connection) {
     this.configuration = configuration;
     this.connection = connection;
+    this.session =
+        configuration == null
+            ? SqlSession.of(connection)
+            : SqlSession.of(connection, configuration);
   }
 
   static BorrowedConnection of(Connection connection) {
@@ -38,6 +44,10 @@ final class BorrowedConnection implements AutoCloseable {
       throw CallersTransaction.required("the Configuration has no connection");
     }
     return new BorrowedConnection(configuration, acquired);
+  }
+
+  SqlSession session() {
+    return session;
   }
 
   Connection connection() {

@@ -7,9 +7,11 @@ import javax.sql.DataSource;
 public final class FenceSettings {
 
   private final Endpoints endpoints;
+  private final HandoffTimeouts timeouts;
   private final FenceWarnings warnings = new FenceWarnings();
 
-  private FenceSettings(Endpoints endpoints) {
+  private FenceSettings(Endpoints endpoints, HandoffTimeouts timeouts) {
+    this.timeouts = timeouts;
     this.endpoints = endpoints;
   }
 
@@ -20,12 +22,20 @@ public final class FenceSettings {
    * @param added other ways to the same database, such as a pooler
    */
   public static FenceSettings of(DataSource runtime, Set<Endpoint> added) {
-    return new FenceSettings(new Endpoints(runtime, added));
+    return new FenceSettings(new Endpoints(runtime, added), HandoffTimeouts.UNSET);
   }
 
   /** Returns settings that accept every endpoint: the store id alone decides. */
   public static FenceSettings anyEndpoint() {
-    return new FenceSettings(new Endpoints(null, Set.of()));
+    return new FenceSettings(new Endpoints(null, Set.of()), HandoffTimeouts.UNSET);
+  }
+
+  public FenceSettings withTimeouts(HandoffTimeouts configured) {
+    return new FenceSettings(endpoints, configured);
+  }
+
+  HandoffTimeouts timeouts() {
+    return timeouts;
   }
 
   Endpoints endpoints() {

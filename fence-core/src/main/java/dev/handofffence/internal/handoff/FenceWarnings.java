@@ -20,6 +20,11 @@ public final class FenceWarnings {
     ASYNCHRONOUS_COMMIT(
         "A handoff ran in a session with synchronous_commit off: a crash of the server may lose its"
             + " ledger row after the provider was called. Set synchronous_commit to on."),
+    /** The fence does not set timeouts in the caller's transaction. */
+    UNBOUNDED_TIMEOUT(
+        "A handoff ran in a transaction where lock_timeout, statement_timeout or"
+            + " idle_in_transaction_session_timeout is 0: a stalled process can block its job"
+            + " indefinitely. Set all three for the role; fence doctor prints the statements."),
     /** PostgreSQL caches 64 subtransactions of a transaction; each call uses two. */
     MANY_CALLS(
         "More than 30 handoffs ran in one transaction: its subtransactions overflow PostgreSQL's"

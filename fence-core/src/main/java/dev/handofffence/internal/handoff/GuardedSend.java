@@ -201,8 +201,10 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
         };
     InvocationFence fence = attempt.invocation.ownFence();
     return attempt.transactions instanceof OwnTransactions own
-        ? own.inUntouched(tx -> fence.executeAndCommit(tx, callback, attempt.cancellation))
-        : attempt.transactions.inNew(tx -> fence.execute(tx, callback, attempt.cancellation));
+        ? own.inUntouched(
+            tx -> fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation))
+        : attempt.transactions.inNew(
+            tx -> fence.executeIn(TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation));
   }
 
   @SuppressWarnings("NullAway") // null is all that a step without a value can have read

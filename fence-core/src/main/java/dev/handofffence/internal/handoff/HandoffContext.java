@@ -7,14 +7,13 @@ import java.sql.Connection;
 /**
  * State that the steps of one call share.
  *
- * @param isWhole whether the transaction begins and ends with this call
  * @param mark marks the callback's part of the transaction; random, so that a callback that puts
  *     the fence's savepoints in place again cannot know it by heart
  */
 record HandoffContext(
     Invocation invocation,
     BorrowedConnection transaction,
-    boolean isWhole,
+    TransactionOwner owner,
     CancellationToken token,
     StatementGuard guard,
     Restoration restoration,
@@ -27,9 +26,17 @@ record HandoffContext(
     if (!session.commitsDurably()) {
       warnings.report(FenceWarnings.Warning.ASYNCHRONOUS_COMMIT);
     }
+    if (session.hasUnboundedTimeout()) {
+      warnings.report(FenceWarnings.Warning.UNBOUNDED_TIMEOUT);
+    }
     if (callCount.exceeds(session.transactionId())) {
       warnings.report(FenceWarnings.Warning.MANY_CALLS);
     }
+  }
+
+  /** Whether the transaction begins and ends with this call. */
+  boolean isWhole() {
+    return owner == TransactionOwner.LIBRARY;
   }
 
   Connection connection() {

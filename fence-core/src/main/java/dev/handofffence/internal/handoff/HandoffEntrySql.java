@@ -49,8 +49,7 @@ final class HandoffEntrySql {
                   require(when(IS_READ_COMMITTED_READ_WRITE, StoreSql.EPOCH_LOCK).isNotNull())
                       .as("epoch_lock"),
                   setLocally(StoreSql.SCOPES, SCOPES).as("work_scopes"),
-                  setLocally(MARKER_SETTING, inline("")).as("no_marker"),
-                  StoreSql.LIMIT_IDLE_TIME.as("idle_limit")));
+                  setLocally(MARKER_SETTING, inline("")).as("no_marker")));
 
   private static final Statement LOCK_SCOPE_OF_OUR_STORE =
       Statement.of(
@@ -67,20 +66,26 @@ final class HandoffEntrySql {
               .where(HandoffRowsSql.PERMIT_KEY));
 
   /** The text SAVEPOINT in front keeps the driver's own autosave away, as SET TRANSACTION does. */
-  private static final Script ENTRY =
+  private static final Statement SAVEPOINT = Statement.ofText("SAVEPOINT durable_op");
+
+  private static final Script LOCKS =
       Script.of(
-          Statement.ofText("SAVEPOINT durable_op"),
           READ_SESSION_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
           HandoffRowsSql.LOCK,
           Statement.ofText("SAVEPOINT durable_cb"),
           MARK_CALLBACK);
 
+  private static final Script ENTRY = Script.of(SAVEPOINT).then(LOCKS);
+
+  private static final Script ENTRY_WITH_TIMEOUTS =
+      Script.of(SAVEPOINT, Statement.of(select(HandoffTimeoutsSql.SET))).then(LOCKS);
+
   /** Begins with the settings of the library's own transactions, whatever pool or role have set. */
   private static final Script BEGINNING_AND_ENTRY =
       Script.of(
               Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"),
-              Statement.of(select(StoreSql.flushesCommit(true))))
+              Statement.of(select(StoreSql.flushesCommit(true)).select(HandoffTimeoutsSql.SET)))
           .then(ENTRY);
 
   private HandoffEntrySql() {}
@@ -95,10 +100,16 @@ final class HandoffEntrySql {
         StoreSql.bind(HandoffRowsSql.bind(claim), store)
             .set("scopes", scopes(claim))
             .set("mark", call.mark());
+    Script entry =
+        switch (call.owner()) {
+          case CALLER -> ENTRY;
+          case FRAMEWORK -> ENTRY_WITH_TIMEOUTS;
+          case LIBRARY -> BEGINNING_AND_ENTRY;
+        };
     return facts(
         new RoundTrip()
-            .add(call.isWhole() ? BEGINNING_AND_ENTRY : ENTRY, binds)
-            .sendAgainAndAgain(call.connection(), call.guard()));
+            .add(entry, HandoffTimeoutsSql.bind(binds, call.invocation().settings().timeouts()))
+            .sendAgainAndAgain(call.transaction().session(), call.guard()));
   }
 
   /** Returns the setting that shows the rows of the claim's scope. */

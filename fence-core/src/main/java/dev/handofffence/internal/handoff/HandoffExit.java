@@ -4,7 +4,7 @@ import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.HandoffViolationException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.Binds;
-import java.sql.Connection;
+import dev.handofffence.internal.sql.SqlSession;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -76,12 +76,12 @@ final class HandoffExit {
     call.restoration().after(thrown, this::undo);
   }
 
-  private void undo(Connection connection) throws SQLException {
-    HandoffExitSql.undo(connection, binds);
+  private void undo(SqlSession session) throws SQLException {
+    HandoffExitSql.undo(session, binds);
   }
 
-  private void withdraw(Connection connection) throws SQLException {
-    HandoffExitSql.withdraw(connection, binds);
+  private void withdraw(SqlSession session) throws SQLException {
+    HandoffExitSql.withdraw(session, binds);
   }
 
   private void requireSameConnection() {
@@ -105,7 +105,7 @@ final class HandoffExit {
    * fires, and not after a time.
    */
   private boolean checkAndCommit() throws SQLException {
-    HandoffExitSql.checkAndCommit(call.connection(), binds, call.guard());
+    HandoffExitSql.checkAndCommit(call.transaction().session(), binds, call.guard());
     return true;
   }
 

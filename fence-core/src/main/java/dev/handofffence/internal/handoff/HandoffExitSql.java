@@ -18,6 +18,7 @@ import static org.jooq.impl.DSL.selectCount;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -25,11 +26,10 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.StatementGuard;
-import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.jooq.Condition;
@@ -205,70 +205,69 @@ final class HandoffExitSql {
    * @param keep whether the callback's writes stay
    * @throws SQLException 22012 when a fact does not hold; no savepoint is released then
    */
-  static List<Rows> check(Connection connection, Binds binds, boolean keep) throws SQLException {
+  static List<Rows> check(SqlSession session, Binds binds, boolean keep) throws SQLException {
     return new RoundTrip()
         .add(keep ? CHECK_AND_KEEP : CHECK_AND_UNDO, binds)
-        .sendAgainAndAgain(connection);
+        .sendAgainAndAgain(session, null);
   }
 
   /**
    * Does the same, keeps the callback's writes and commits. PostgreSQL runs the statements of a
    * trip in order and none after a failure: when this returns, the transaction has committed.
    */
-  static void checkAndCommit(Connection connection, Binds binds, StatementGuard guard)
+  static void checkAndCommit(SqlSession session, Binds binds, StatementGuard guard)
       throws SQLException {
-    new RoundTrip().add(CHECK_AND_COMMIT, binds).sendAgainAndAgain(connection, guard);
+    new RoundTrip().add(CHECK_AND_COMMIT, binds).sendAgainAndAgain(session, guard);
   }
 
   /** Goes back to before a failed check, and returns the session as the callback left it. */
-  static HandoffSession look(Connection connection) throws SQLException {
-    return HandoffSessionSql.session(send(connection, LOOK, new Binds()).get(0).get(0));
+  static HandoffSession look(SqlSession session) throws SQLException {
+    return HandoffSessionSql.session(send(session, LOOK, new Binds()).get(0).get(0));
   }
 
   /** Removes what the callback wrote and every change of settings since; keeps the locks. */
-  static void undo(Connection connection, Binds binds) throws SQLException {
-    send(connection, UNDO, binds);
+  static void undo(SqlSession session, Binds binds) throws SQLException {
+    send(session, UNDO, binds);
   }
 
   /** Undoes for want of time, and returns the refusal. */
-  static Problem refuse(Connection connection, Binds binds) throws SQLException {
-    Rows rows = send(connection, REFUSE, binds).get(0);
+  static Problem refuse(SqlSession session, Binds binds) throws SQLException {
+    Rows rows = send(session, REFUSE, binds).get(0);
     return rows.isEmpty() ? Problem.LEASE_EXPIRED : Problem.valueOf(rows.get(0).get(TIME_REFUSAL));
   }
 
   /** Removes everything since the entry, locks included, when a callback has run. */
-  static void withdraw(Connection connection, Binds binds) throws SQLException {
-    send(connection, WITHDRAW_CALLBACK, binds);
+  static void withdraw(SqlSession session, Binds binds) throws SQLException {
+    send(session, WITHDRAW_CALLBACK, binds);
   }
 
   /** Removes everything since the entry, locks included, when no callback has run. */
-  static void withdraw(Connection connection) throws SQLException {
-    send(connection, WITHDRAW, new Binds());
+  static void withdraw(SqlSession session) throws SQLException {
+    send(session, WITHDRAW, new Binds());
   }
 
   /** Withdraws, and tells whether the transaction is read-only, as every one of a standby is. */
-  static boolean withdrawAndFindReadOnly(Connection connection) throws SQLException {
-    return send(connection, WITHDRAW_AND_READ_ACCESS, new Binds()).get(0).get(0).get(IS_READ_ONLY);
+  static boolean withdrawAndFindReadOnly(SqlSession session) throws SQLException {
+    return send(session, WITHDRAW_AND_READ_ACCESS, new Binds()).get(0).get(0).get(IS_READ_ONLY);
   }
 
   /** Withdraws, and returns the store; null when there is none. */
-  static @Nullable StoreRow withdrawAndReadStore(Connection connection) throws SQLException {
-    return StoreSql.store(send(connection, READ_STORE_AND_WITHDRAW, new Binds()).get(0));
+  static @Nullable StoreRecord withdrawAndReadStore(SqlSession session) throws SQLException {
+    return StoreSql.store(send(session, READ_STORE_AND_WITHDRAW, new Binds()).get(0));
   }
 
   /** Withdraws, and tells whether the schema is missing. */
-  static boolean withdrawAndLookForSchema(Connection connection) throws SQLException {
-    return send(connection, WITHDRAW_AND_LOOK_FOR_SCHEMA, new Binds())
+  static boolean withdrawAndLookForSchema(SqlSession session) throws SQLException {
+    return send(session, WITHDRAW_AND_LOOK_FOR_SCHEMA, new Binds())
         .get(0)
         .get(0)
         .get(SCHEMA_MISSING);
   }
 
   /** Withdraws, and tells whether a row can be seen that was not there to be locked. */
-  static boolean withdrawAndLookFor(Connection connection, RowRefusal absent, Claim claim)
+  static boolean withdrawAndLookFor(SqlSession session, RowRefusal absent, Claim claim)
       throws SQLException {
-    Row seen =
-        send(connection, LOOK_FOR_ROWS_AND_WITHDRAW, HandoffRowsSql.keys(claim)).get(0).get(0);
+    Row seen = send(session, LOOK_FOR_ROWS_AND_WITHDRAW, HandoffRowsSql.keys(claim)).get(0).get(0);
     return seen.get(
         switch (absent) {
           case WORK_ABSENT -> SEES_WORK;
@@ -277,8 +276,8 @@ final class HandoffExitSql {
         });
   }
 
-  private static List<Rows> send(Connection connection, Script script, Binds binds)
+  private static List<Rows> send(SqlSession session, Script script, Binds binds)
       throws SQLException {
-    return new RoundTrip().add(script, binds).send(connection, null);
+    return new RoundTrip().add(script, binds).send(session, null);
   }
 }

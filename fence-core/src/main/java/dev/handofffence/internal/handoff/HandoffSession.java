@@ -15,7 +15,8 @@ record HandoffSession(
     String searchPath,
     String readOnly,
     String synchronousCommit,
-    long transactionId) {
+    long transactionId,
+    boolean hasUnboundedTimeout) {
 
   boolean isReadOnly() {
     return readOnly.equals("on");

@@ -40,7 +40,8 @@ final class HandoffSessionSql {
           SEARCH_PATH.as("path"),
           READ_ONLY.as("read_only"),
           setting("synchronous_commit").as("synchronous"),
-          TRANSACTION_ID.as("transaction_id"));
+          TRANSACTION_ID.as("transaction_id"),
+          HandoffTimeoutsSql.ANY_UNBOUNDED);
 
   private HandoffSessionSql() {}
 
@@ -58,7 +59,8 @@ final class HandoffSessionSql {
         text(row, 3),
         text(row, 4),
         text(row, 5),
-        row.get(6, Long.class));
+        row.get(6, Long.class),
+        row.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
   }
 
   private static String text(Row row, int column) {

@@ -40,22 +40,25 @@ final class InvocationFence implements HandoffFence {
     requireNonNull(cancellation, "cancellation");
     return admit(
         () -> BorrowedConnection.of(transaction),
-        false,
+        TransactionOwner.CALLER,
         () -> authorizeAndRecordHandoff.authorizeAndRecord(transaction, cancellation),
         cancellation);
   }
 
   /**
-   * Does the same in a transaction that was begun for this call: makes it READ COMMITTED with the
-   * first trip, and commits it with the last one if the callback says yes. Where something was sent
-   * in it before, it is another one's, and left as it is.
+   * Runs in a transaction that was begun for this call. The library's own transaction becomes READ
+   * COMMITTED in the first round trip, and commits in the last if the callback returns true. If it
+   * has already executed a statement, it is treated as the caller's.
    */
-  <X extends Exception> OperationResult<HandoffResult> executeAndCommit(
-      Configuration transaction, HandoffCallback<X> callback, CancellationToken cancellation)
+  <X extends Exception> OperationResult<HandoffResult> executeIn(
+      TransactionOwner owner,
+      Configuration transaction,
+      HandoffCallback<X> callback,
+      CancellationToken cancellation)
       throws X {
     return admit(
         () -> BorrowedConnection.of(transaction),
-        true,
+        owner,
         () -> callback.authorizeAndRecord(transaction, cancellation),
         cancellation);
   }
@@ -71,7 +74,7 @@ final class InvocationFence implements HandoffFence {
     requireNonNull(cancellation, "cancellation");
     return admit(
         () -> BorrowedConnection.of(transaction),
-        false,
+        TransactionOwner.CALLER,
         () -> authorizeAndRecordHandoff.authorizeAndRecord(transaction, cancellation),
         cancellation);
   }
@@ -88,7 +91,7 @@ final class InvocationFence implements HandoffFence {
 
   private <X extends Exception> OperationResult<HandoffResult> admit(
       Supplier<BorrowedConnection> transaction,
-      boolean isWhole,
+      TransactionOwner owner,
       HandoffCall.Callback<X> callback,
       CancellationToken token)
       throws X {
@@ -101,7 +104,7 @@ final class InvocationFence implements HandoffFence {
         return OperationResult.failure(Problem.NO_LIVE_INVOCATION);
       }
       token.throwIfCancelled();
-      return call(transaction, isWhole, callback, token);
+      return call(transaction, owner, callback, token);
     } finally {
       busy.set(false);
     }
@@ -109,7 +112,7 @@ final class InvocationFence implements HandoffFence {
 
   private <X extends Exception> OperationResult<HandoffResult> call(
       Supplier<BorrowedConnection> borrowed,
-      boolean isWhole,
+      TransactionOwner owner,
       HandoffCall.Callback<X> callback,
       CancellationToken token)
       throws X {
@@ -119,10 +122,12 @@ final class InvocationFence implements HandoffFence {
           new HandoffContext(
               invocation,
               transaction,
-              isWhole && transaction.isIdle(),
+              owner == TransactionOwner.LIBRARY && !transaction.isIdle()
+                  ? TransactionOwner.CALLER
+                  : owner,
               token,
               new StatementGuard(CancelCourier.INSTANCE),
-              new Restoration(transaction.connection()),
+              new Restoration(transaction.session()),
               callCount,
               Long.toHexString(ThreadLocalRandom.current().nextLong()));
       OperationResult<HandoffResult> result = new HandoffCall<>(context, callback).run();

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.handofffence.HandoffCleanupException;
+import dev.handofffence.internal.sql.SqlSession;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CancellationException;
@@ -19,32 +20,33 @@ final class Restoration {
 
   private static final long BUDGET_NANOS = SECONDS.toNanos(5);
 
-  private final Connection connection;
+  private final SqlSession session;
   private long startedAt;
   private boolean started;
 
-  Restoration(Connection connection) {
-    this.connection = connection;
+  Restoration(SqlSession session) {
+    this.session = session;
   }
 
   /** A restoration without an answer. */
   @FunctionalInterface
   interface Step {
-    void send(Connection connection) throws SQLException;
+    void send(SqlSession session) throws SQLException;
   }
 
   /** A restoration that also finds something out. */
   @FunctionalInterface
   interface Question<T> {
-    T send(Connection connection) throws SQLException;
+    T send(SqlSession session) throws SQLException;
   }
 
   /** Sends statements within the budget. */
   <T> T send(Question<T> statements) throws SQLException {
+    Connection connection = session.connection();
     int callers = connection.getNetworkTimeout();
     connection.setNetworkTimeout(Runnable::run, millisLeft());
     try {
-      return Uninterrupted.send(() -> statements.send(connection));
+      return Uninterrupted.send(() -> statements.send(session));
     } finally {
       if (!connection.isClosed()) {
         connection.setNetworkTimeout(Runnable::run, callers);

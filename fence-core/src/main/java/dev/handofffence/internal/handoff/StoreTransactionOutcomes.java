@@ -6,6 +6,7 @@ import dev.handofffence.TransactionOutcome;
 import dev.handofffence.internal.handoff.TransactionOutcomeSql.Answer;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.transaction.AutocommitConnection;
 import java.sql.Connection;
@@ -36,7 +37,9 @@ public final class StoreTransactionOutcomes implements TransactionOutcomes {
         AutocommitConnection.withAnyIsolation(
             runtime,
             "Resolving a transaction's outcome",
-            connection -> new Restoration(connection).send(c -> ask(c, transaction)));
+            connection ->
+                new Restoration(SqlSession.of(connection))
+                    .send(session -> ask(session.connection(), transaction)));
     requireAuthority(answer);
     return outcome(answer, transaction);
   }

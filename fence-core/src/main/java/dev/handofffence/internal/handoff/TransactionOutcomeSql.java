@@ -7,6 +7,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.ScopeKey;
 import dev.handofffence.internal.identity.TransactionId;
 import dev.handofffence.internal.sql.Binds;
@@ -16,7 +17,6 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -69,7 +69,7 @@ final class TransactionOutcomeSql {
    *     not asked
    */
   record Answer(
-      @Nullable StoreRow store,
+      @Nullable StoreRecord store,
       boolean inRecovery,
       @Nullable String status,
       @Nullable String handoffStatus,

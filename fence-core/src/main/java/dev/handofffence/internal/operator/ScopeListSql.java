@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.EVERY_SCOPE;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.generated.tables.records.EveryScopeRecord;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -19,12 +20,7 @@ final class ScopeListSql {
   static final Script LIST =
       Script.of(
           Statement.ofRows(
-              select(
-                      EVERY_SCOPE.SCOPE_ID,
-                      EVERY_SCOPE.CREATED_AT,
-                      EVERY_SCOPE.DISABLED_AT,
-                      EVERY_SCOPE.DISABLED_BY,
-                      EVERY_SCOPE.DISABLE_REASON)
+              select(EVERY_SCOPE.fields())
                   .from(EVERY_SCOPE)
                   .where(EVERY_SCOPE.SCOPE_ID.gt(param("after", SQLDataType.VARCHAR)))
                   .orderBy(EVERY_SCOPE.SCOPE_ID)
@@ -33,12 +29,13 @@ final class ScopeListSql {
   private ScopeListSql() {}
 
   static ScopeView view(Row row) {
-    Optional<Instant> disabled = Optional.ofNullable(row.get(EVERY_SCOPE.DISABLED_AT));
+    EveryScopeRecord scope = row.into(new EveryScopeRecord());
+    Optional<Instant> disabled = Optional.ofNullable(scope.getDisabledAt());
     return new ScopeView(
-        row.get(EVERY_SCOPE.SCOPE_ID),
+        scope.getScopeId(),
         disabled.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
-        disabled.orElse(row.get(EVERY_SCOPE.CREATED_AT)),
-        Optional.ofNullable(row.get(EVERY_SCOPE.DISABLED_BY)),
-        Optional.ofNullable(row.get(EVERY_SCOPE.DISABLE_REASON)));
+        disabled.orElse(scope.getCreatedAt()),
+        Optional.ofNullable(scope.getDisabledBy()),
+        Optional.ofNullable(scope.getDisableReason()));
   }
 }

@@ -9,6 +9,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.tables.records.WorkerRecord;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -38,14 +39,8 @@ final class WorkerListSql {
   static final Script LIST =
       Script.of(
           Statement.ofRows(
-              select(
-                      WORKER.WORKER_ID,
-                      WORKER.DISPLAY_NAME,
-                      WORKER.EPOCH,
-                      WORKER.STARTED_AT,
-                      SINCE_HEARTBEAT,
-                      WORKER.DRAIN_REQUESTED_AT,
-                      WORKER.STOPPED_AT)
+              select(WORKER.fields())
+                  .select(SINCE_HEARTBEAT)
                   .from(WORKER)
                   .orderBy(WORKER.HEARTBEAT_AT.desc())
                   .limit(param("limit", SQLDataType.INTEGER))));
@@ -68,13 +63,14 @@ final class WorkerListSql {
   private WorkerListSql() {}
 
   static WorkerView view(Row row) {
+    WorkerRecord worker = row.into(new WorkerRecord());
     return new WorkerView(
-        row.get(WORKER.WORKER_ID),
-        row.get(WORKER.DISPLAY_NAME),
-        row.get(WORKER.EPOCH),
-        row.get(WORKER.STARTED_AT),
+        worker.getWorkerId(),
+        worker.getDisplayName(),
+        worker.getEpoch(),
+        worker.getStartedAt(),
         row.get(SINCE_HEARTBEAT),
-        Optional.ofNullable(row.get(WORKER.DRAIN_REQUESTED_AT)),
-        Optional.ofNullable(row.get(WORKER.STOPPED_AT)));
+        Optional.ofNullable(worker.getDrainRequestedAt()),
+        Optional.ofNullable(worker.getStoppedAt()));
   }
 }

@@ -9,10 +9,12 @@ import dev.handofffence.internal.acceptance.Acceptance;
 import dev.handofffence.internal.acceptance.AcceptanceLimits;
 import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
+import dev.handofffence.internal.handoff.HandoffTimeouts;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.transaction.OwnTransactions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,6 +35,9 @@ public final class QueueBuilder implements WorkQueue.Builder {
   private final List<WorkListener> listeners = new ArrayList<>();
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
+  private @Nullable Duration lockTimeout;
+  private @Nullable Duration statementTimeout;
+  private @Nullable Duration idleTimeout;
 
   public QueueBuilder(DataSource database) {
     this.database = Objects.requireNonNull(database, "database");
@@ -42,6 +47,24 @@ public final class QueueBuilder implements WorkQueue.Builder {
   @Override
   public QueueBuilder transactions(Transactions ofTheApplication) {
     this.transactions = Objects.requireNonNull(ofTheApplication, "transactions");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffLockTimeout(Duration timeout) {
+    this.lockTimeout = Objects.requireNonNull(timeout, "timeout");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffStatementTimeout(Duration timeout) {
+    this.statementTimeout = Objects.requireNonNull(timeout, "timeout");
+    return this;
+  }
+
+  @Override
+  public QueueBuilder handoffIdleTimeout(Duration timeout) {
+    this.idleTimeout = Objects.requireNonNull(timeout, "timeout");
     return this;
   }
 
@@ -81,6 +104,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   private Core core() {
+    HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null
             ? StoreIdentity.of(storeId, epoch)
@@ -89,7 +113,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
         store,
         database,
         transactions,
-        FenceSettings.of(database, endpoints),
+        FenceSettings.of(database, endpoints).withTimeouts(timeouts),
         new Listeners(listeners),
         new Acceptance(store, database, AcceptanceLimits.standard(), true),
         new Cancellation(store, database));

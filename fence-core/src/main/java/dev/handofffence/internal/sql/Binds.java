@@ -61,7 +61,7 @@ public final class Binds {
     return -1;
   }
 
-  public void bind(PreparedStatement statement, int index, String name) throws SQLException {
+  Object get(String name) {
     int place = indexOf(name);
     if (place == -1) {
       throw new IllegalStateException("No value for parameter " + name);
@@ -71,6 +71,11 @@ public final class Binds {
       throw new IllegalStateException(
           "Parameter " + name + " is null; send it as an array element or inline it");
     }
+    return value;
+  }
+
+  public void bind(PreparedStatement statement, int index, String name) throws SQLException {
+    Object value = get(name);
     if (value instanceof String text) {
       statement.setObject(index, typed(text));
     } else if (value instanceof Long number) {

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import org.jooq.Configuration;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
@@ -62,7 +63,12 @@ public final class RoundTrip {
    */
   public List<Rows> send(Connection connection, @Nullable StatementGuard guard)
       throws SQLException {
-    return send(connection, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : USUAL_THRESHOLD);
+    return send(SqlSession.of(connection), guard);
+  }
+
+  /** Sends through the session's jOOQ configuration, if it has one. */
+  public List<Rows> send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
+    return send(session, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : USUAL_THRESHOLD);
   }
 
   /**
@@ -70,13 +76,13 @@ public final class RoundTrip {
    * on. From the driver's fifth, a pool of many connections would parse and plan for long.
    */
   public List<Rows> sendAgainAndAgain(Connection connection) throws SQLException {
-    return sendAgainAndAgain(connection, null);
+    return sendAgainAndAgain(SqlSession.of(connection), null);
   }
 
   /** The same with a guard, as in {@link #send}. */
-  public List<Rows> sendAgainAndAgain(Connection connection, @Nullable StatementGuard guard)
+  public List<Rows> sendAgainAndAgain(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
-    return send(connection, guard, 1);
+    return send(session, guard, 1);
   }
 
   /**
@@ -88,10 +94,13 @@ public final class RoundTrip {
     send(connection, null, 1, reader);
   }
 
-  private List<Rows> send(Connection connection, @Nullable StatementGuard guard, int threshold)
+  private List<Rows> send(SqlSession session, @Nullable StatementGuard guard, int threshold)
       throws SQLException {
     List<Rows> results = new ArrayList<>(4);
-    send(connection, guard, threshold, (wanted, rows) -> results.add(wanted.decode(rows)));
+    ResultReader reader = (wanted, rows) -> results.add(wanted.decode(rows));
+    if (!sendThroughJooq(session, guard, threshold, reader)) {
+      send(session.connection(), guard, threshold, reader);
+    }
     return results;
   }
 
@@ -100,14 +109,57 @@ public final class RoundTrip {
       throws SQLException {
     requireOneTrip();
     try (PreparedStatement statement = connection.prepareStatement(text())) {
-      statement.setFetchSize(0); // a default fetch size in the URL would cost a trip per query
-      if (threshold != USUAL_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
-        prepareFrom(threshold, statement.unwrap(PGStatement.class));
+      prepare(statement, threshold);
+      enter(statement, guard);
+      try {
+        statement.execute();
+      } finally {
+        exit(guard);
       }
-      bindAll(statement);
-      execute(statement, guard);
       readAll(statement, reader);
     }
+  }
+
+  /** Returns false when nothing was sent. */
+  private boolean sendThroughJooq(
+      SqlSession session, @Nullable StatementGuard guard, int threshold, ResultReader reader)
+      throws SQLException {
+    Configuration jooq = session.jooq();
+    if (jooq == null) {
+      return false;
+    }
+    requireOneTrip();
+    String sql = text();
+    try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
+      JooqExecution.Action before =
+          () -> {
+            prepare(statement, threshold); // binds again, with types that need no extra round trip
+            enter(statement, guard);
+          };
+      JooqExecution.Action after =
+          () -> {
+            exit(guard);
+            readAll(statement, reader);
+          };
+      return new JooqExecution(statement, sql, before, after, () -> exit(guard))
+          .execute(jooq, values());
+    } finally {
+      exit(guard);
+    }
+  }
+
+  private Object[] values() {
+    return parts.stream()
+        .flatMap(part -> part.script.parameters().stream().map(part.binds::get))
+        .toArray();
+  }
+
+  private void prepare(PreparedStatement statement, int threshold) throws SQLException {
+    statement.setFetchSize(0); // a default fetch size in the URL would cost a trip per query
+    if (threshold != USUAL_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
+      prepareFrom(threshold, statement.unwrap(PGStatement.class));
+    }
+    bindAll(statement);
   }
 
   /**
@@ -151,18 +203,15 @@ public final class RoundTrip {
     }
   }
 
-  private static void execute(PreparedStatement statement, @Nullable StatementGuard guard)
+  private static void enter(PreparedStatement statement, @Nullable StatementGuard guard)
       throws SQLException {
-    if (guard == null) {
-      statement.execute();
-      return;
-    }
-    if (!guard.enter(statement.getConnection().unwrap(PGConnection.class))) {
+    if (guard != null && !guard.enter(statement.getConnection().unwrap(PGConnection.class))) {
       throw new CancellationException("Cancelled before the statement was sent");
     }
-    try {
-      statement.execute();
-    } finally {
+  }
+
+  private static void exit(@Nullable StatementGuard guard) {
+    if (guard != null) {
       guard.exit();
     }
   }

@@ -2,6 +2,8 @@ package dev.handofffence.internal.sql;
 
 import java.util.Objects;
 import org.jooq.Field;
+import org.jooq.TableField;
+import org.jooq.TableRecord;
 import org.jspecify.annotations.Nullable;
 
 /** One row of what a statement returned. Immutable. */
@@ -36,5 +38,20 @@ public final class Row {
   @SuppressWarnings("NullAway") // as above
   public <T> T get(int index, Class<T> type) {
     return type.cast(values[offset + Objects.checkIndex(index, columns.width())]);
+  }
+
+  /** Copies the selected columns of a table into its generated record, and returns the record. */
+  public <R extends TableRecord<R>> R into(R record) {
+    for (int i = 0; i < columns.width(); i++) {
+      if (columns.field(i) instanceof TableField<?, ?> field
+          && record.getTable().equals(field.getTable())) {
+        copy(field, record);
+      }
+    }
+    return record;
+  }
+
+  private <T> void copy(Field<T> field, TableRecord<?> record) {
+    record.set(field, get(field));
   }
 }

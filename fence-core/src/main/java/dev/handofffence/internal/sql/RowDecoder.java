@@ -20,6 +20,10 @@ public final class RowDecoder {
     this.columns = fields.stream().map(ColumnDecoder::of).toArray(ColumnDecoder[]::new);
   }
 
+  Field<?> field(int index) {
+    return fields[index];
+  }
+
   public int width() {
     return fields.length;
   }

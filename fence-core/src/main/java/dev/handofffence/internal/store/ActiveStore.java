@@ -2,6 +2,7 @@ package dev.handofffence.internal.store;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.transaction.AutocommitConnection;
@@ -30,13 +31,13 @@ public final class ActiveStore {
    */
   public static StoreIdentity find(
       DataSource database, @Nullable UUID storeId, @Nullable UUID epoch) {
-    StoreRow row =
+    StoreRecord row =
         AutocommitConnection.withAnyIsolation(database, "Looking for the store", ActiveStore::read);
     if (row == null) {
       throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
     }
-    UUID active = epoch == null ? row.activeEpoch() : epoch;
-    StoreIdentity wanted = StoreIdentity.of(storeId == null ? row.storeId() : storeId, active);
+    UUID active = epoch == null ? row.getActiveEpoch() : epoch;
+    StoreIdentity wanted = StoreIdentity.of(storeId == null ? row.getStoreId() : storeId, active);
     StoreCheck.problem(row, wanted)
         .ifPresent(
             problem -> {
@@ -45,9 +46,9 @@ public final class ActiveStore {
     return wanted;
   }
 
-  private static StoreRow read(Connection connection) throws SQLException {
+  private static StoreRecord read(Connection connection) throws SQLException {
     try {
-      StoreRow row = StoreSql.store(RoundTrip.ask(connection, StoreSql.READ));
+      StoreRecord row = StoreSql.store(RoundTrip.ask(connection, StoreSql.READ));
       if (row == null) {
         throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
       }

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.store;
 
 import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.transaction.UnusableStoreException;
 import java.util.Optional;
@@ -15,13 +16,13 @@ public final class StoreCheck {
   private StoreCheck() {}
 
   /** Returns the first problem of a store for this identity; empty when it may be used. */
-  public static Optional<Problem> problem(@Nullable StoreRow store, StoreIdentity expected) {
+  public static Optional<Problem> problem(@Nullable StoreRecord store, StoreIdentity expected) {
     if (store == null) {
       return Optional.of(Problem.SCHEMA_INCONSISTENT);
     }
     return schemaProblem(store)
-        .or(() -> when(!store.storeId().equals(expected.storeId()), Problem.STORE_MISMATCH))
-        .or(() -> when(!expected.epoch().equals(store.activeEpoch()), Problem.EPOCH_MISMATCH));
+        .or(() -> when(!store.getStoreId().equals(expected.storeId()), Problem.STORE_MISMATCH))
+        .or(() -> when(!expected.epoch().equals(store.getActiveEpoch()), Problem.EPOCH_MISMATCH));
   }
 
   /**
@@ -29,7 +30,7 @@ public final class StoreCheck {
    *
    * @throws UnusableStoreException with the first problem
    */
-  public static void require(@Nullable StoreRow store, StoreIdentity expected) {
+  public static void require(@Nullable StoreRecord store, StoreIdentity expected) {
     problem(store, expected)
         .ifPresent(
             problem -> {
@@ -38,14 +39,14 @@ public final class StoreCheck {
   }
 
   /** Returns the first problem of the schema alone. */
-  public static Optional<Problem> schemaProblem(StoreRow store) {
-    return when(store.schemaVersion() < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
-        .or(() -> when(store.oldestWriter() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
+  public static Optional<Problem> schemaProblem(StoreRecord store) {
+    return when(store.getSchemaVersion() < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
+        .or(() -> when(store.getOldestWriter() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
         .or(
             () ->
                 when(
-                    store.oldestReader() > store.oldestWriter()
-                        || store.oldestWriter() > store.schemaVersion(),
+                    store.getOldestReader() > store.getOldestWriter()
+                        || store.getOldestWriter() > store.getSchemaVersion(),
                     Problem.SCHEMA_INCONSISTENT));
   }
 

@@ -8,9 +8,9 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -42,8 +42,8 @@ public final class StoreSql {
 
   /**
    * Ends the session of a worker that stands still for a minute while it holds the locks of a
-   * handoff or of a notice: no other worker could go on with its Work. Until the end of the
-   * transaction, and only where the host has set no limit of its own.
+   * notice: no other worker could go on with its Work. Until the end of the transaction, and only
+   * where the host has set no limit of its own.
    */
   public static final Field<String> LIMIT_IDLE_TIME =
       when(
@@ -67,8 +67,8 @@ public final class StoreSql {
           .and(STORE.OLDEST_READER.le(STORE.OLDEST_WRITER))
           .and(STORE.OLDEST_WRITER.le(STORE.SCHEMA_VERSION));
 
-  /** The columns of a {@link StoreRow}. */
-  public static final List<Field<?>> COLUMNS =
+  /** The columns that every schema version has, so that a version mismatch can be reported. */
+  private static final List<Field<?>> COLUMNS =
       List.of(
           STORE.STORE_ID,
           STORE.ACTIVE_EPOCH,
@@ -111,17 +111,8 @@ public final class StoreSql {
   }
 
   /** Returns the store of the rows of {@link #READ}; null when there is none. */
-  public static @Nullable StoreRow store(Rows rows) {
-    if (rows.isEmpty()) {
-      return null;
-    }
-    Row row = rows.get(0);
-    return new StoreRow(
-        row.get(STORE.STORE_ID),
-        row.get(STORE.ACTIVE_EPOCH),
-        row.get(STORE.SCHEMA_VERSION),
-        row.get(STORE.OLDEST_READER),
-        row.get(STORE.OLDEST_WRITER));
+  public static @Nullable StoreRecord store(Rows rows) {
+    return rows.isEmpty() ? null : rows.get(0).into(new StoreRecord());
   }
 
   /**

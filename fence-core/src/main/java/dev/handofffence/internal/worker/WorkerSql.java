@@ -11,6 +11,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -18,7 +19,6 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreRow;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.wake.WakeSql;
 import java.sql.Connection;
@@ -73,7 +73,7 @@ final class WorkerSql {
    * @param registered whether the row is this process's; otherwise another live one has the id
    * @param drainRequested whether an operator asked this worker to take no more Work
    */
-  record Answer(@Nullable StoreRow store, boolean registered, boolean drainRequested) {}
+  record Answer(@Nullable StoreRecord store, boolean registered, boolean drainRequested) {}
 
   /**
    * Registers the worker or reports that it is alive; on a connection in autocommit mode.

@@ -1,0 +1,147 @@
+package dev.handofffence.internal.sql;
+
+import dev.handofffence.internal.log.Failures;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import org.jooq.Configuration;
+import org.jooq.ExecuteContext;
+import org.jooq.ExecuteListener;
+import org.jooq.ExecuteListenerProvider;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes one round trip as a jOOQ query, so that the caller's listeners receive its events.
+ *
+ * <p>This listener is registered both before and after the caller's. It is therefore the last to
+ * touch the statement before execution, and the first to see the results or the failure. An
+ * exception from another listener is logged and ignored, because it must not prevent the rollback
+ * of a denied handoff or hide a commit.
+ */
+@SuppressWarnings("serial") // lives for one execution and is never serialized
+final class JooqExecution implements ExecuteListener {
+
+  private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.handoff");
+
+  private final PreparedStatement statement;
+  private final String sql;
+  private final Action before;
+  private final Action after;
+  private final Runnable onFailure;
+  private Phase phase = Phase.PREPARING;
+  private @Nullable SQLException sqlFailure;
+  private @Nullable RuntimeException failure;
+
+  @FunctionalInterface
+  interface Action {
+    void run() throws SQLException;
+  }
+
+  private enum Phase {
+    PREPARING,
+    NOTIFYING,
+    EXECUTING,
+    FAILED,
+    SUCCEEDED
+  }
+
+  JooqExecution(
+      PreparedStatement statement, String sql, Action before, Action after, Runnable onFailure) {
+    this.statement = statement;
+    this.sql = sql;
+    this.before = before;
+    this.after = after;
+    this.onFailure = onFailure;
+  }
+
+  /**
+   * Executes the statement.
+   *
+   * @return false when a listener threw before anything was sent
+   * @throws SQLException the driver's exception, even if a listener translated it
+   */
+  boolean execute(Configuration jooq, Object[] values) throws SQLException {
+    try {
+      jooq.derive(surround(jooq.executeListenerProviders())).dsl().execute(sql, values);
+    } catch (RuntimeException e) {
+      if (sqlFailure != null) {
+        throw sqlFailure;
+      }
+      if (phase == Phase.EXECUTING || phase == Phase.FAILED) {
+        throw failure == null ? e : failure;
+      }
+      LOG.warn(
+          "Ignored an exception from an ExecuteListener on a fence statement: {}",
+          Failures.describe(e));
+    }
+    return phase == Phase.SUCCEEDED;
+  }
+
+  private ExecuteListenerProvider[] surround(ExecuteListenerProvider[] callers) {
+    ExecuteListenerProvider[] all = new ExecuteListenerProvider[callers.length + 2];
+    all[0] = () -> this;
+    System.arraycopy(callers, 0, all, 1, callers.length);
+    all[all.length - 1] = all[0];
+    return all;
+  }
+
+  @Override
+  public void renderEnd(ExecuteContext context) {
+    context.sql(sql);
+  }
+
+  @Override
+  public void prepareStart(ExecuteContext context) {
+    useOwnStatement(context);
+  }
+
+  @Override
+  public void bindEnd(ExecuteContext context) {
+    useOwnStatement(context);
+  }
+
+  private void useOwnStatement(ExecuteContext context) {
+    context.sql(sql);
+    context.statement(statement);
+  }
+
+  @Override
+  public void executeStart(ExecuteContext context) {
+    if (phase == Phase.PREPARING) {
+      phase = Phase.NOTIFYING;
+    } else {
+      phase = Phase.EXECUTING;
+      run(before);
+    }
+  }
+
+  @Override
+  public void executeEnd(ExecuteContext context) {
+    if (phase == Phase.EXECUTING) {
+      run(after);
+      phase = Phase.SUCCEEDED;
+    }
+  }
+
+  @Override
+  public void exception(ExecuteContext context) {
+    if (phase == Phase.EXECUTING) {
+      phase = Phase.FAILED;
+      onFailure.run();
+      failure = context.exception();
+      if (sqlFailure == null) {
+        sqlFailure = context.sqlException();
+      }
+    }
+  }
+
+  private void run(Action action) {
+    try {
+      action.run();
+    } catch (SQLException e) {
+      sqlFailure = e;
+      throw SqlFailure.ofAny("A statement of the handoff fence", e);
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package dev.handofffence.internal.sql;
+
+import java.sql.Connection;
+import org.jooq.Configuration;
+import org.jooq.SQLDialect;
+import org.jooq.conf.Settings;
+import org.jooq.impl.DefaultConfiguration;
+import org.jooq.tools.LoggerListener;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A connection, with the jOOQ configuration that executes round trips on it.
+ *
+ * @param jooq null when there is no listener to notify, in which case round trips use JDBC directly
+ */
+public record SqlSession(Connection connection, @Nullable Configuration jooq) {
+
+  private static final Logger JOOQ_LOG = LoggerFactory.getLogger(LoggerListener.class);
+
+  public static SqlSession of(Connection connection) {
+    return new SqlSession(connection, null);
+  }
+
+  /**
+   * Adopts the caller's execute listeners, SQL logging and custom data. Other settings are left
+   * out: they could redirect tables, truncate results or hide errors.
+   */
+  public static SqlSession of(Connection connection, Configuration caller) {
+    Settings settings = caller.settings();
+    boolean logs = !Boolean.FALSE.equals(settings.isExecuteLogging()) && JOOQ_LOG.isDebugEnabled();
+    if (!logs && caller.executeListenerProviders().length == 0) {
+      return of(connection);
+    }
+    Configuration jooq =
+        new DefaultConfiguration()
+            .set(connection)
+            .set(SQLDialect.POSTGRES)
+            .set(caller.executeListenerProviders())
+            .set(
+                new Settings()
+                    .withExecuteLogging(logs)
+                    .withExecuteListenerStartInvocationOrder(
+                        settings.getExecuteListenerStartInvocationOrder())
+                    .withExecuteListenerEndInvocationOrder(
+                        settings.getExecuteListenerEndInvocationOrder()));
+    jooq.data().putAll(caller.data());
+    return new SqlSession(connection, jooq);
+  }
+}

@@ -1,0 +1,69 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.ExecuteListener;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
+
+/** Timeout properties and the listeners of the application's DSLContext apply to handoffs. */
+class HandoffSettingsTest {
+
+  static class Probe extends Ping {
+    final List<String> sql = new CopyOnWriteArrayList<>();
+    final List<Object> timeouts = new CopyOnWriteArrayList<>();
+
+    @Bean
+    DSLContext dsl(DataSource database) {
+      return DSL.using(database, SQLDialect.POSTGRES)
+          .configuration()
+          .derive(ExecuteListener.onExecuteEnd(context -> sql.add(context.sql())))
+          .dsl();
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(this::readTimeouts).thenSend(key -> "sent");
+    }
+
+    private boolean readTimeouts(DSLContext tx) {
+      for (String name : List.of("lock", "statement", "idle_in_transaction_session")) {
+        timeouts.add(tx.fetchValue("SHOW " + name + "_timeout"));
+      }
+      return true;
+    }
+  }
+
+  @Test
+  void handoff_usesTheConfiguredTimeoutsAndListeners() {
+    Map<String, Object> properties =
+        Map.of(
+            "fence.schema",
+            "deploy",
+            "fence.handoff.lock-timeout",
+            "2m",
+            "fence.handoff.statement-timeout",
+            "3m",
+            "fence.handoff.idle-timeout",
+            "4m");
+    try (var context =
+        SmallContext.start(
+            TestDatabase.create(), properties, SmallContext.OneDatabase.class, Probe.class)) {
+      context.getBean(WorkQueue.class).acceptNow(Ping.CONTRACT.request("key", "payload"));
+
+      Probe probe = context.getBean(Probe.class);
+      Eventually.that(() -> assertThat(probe.timeouts).containsExactly("2min", "3min", "4min"));
+      assertThat(probe.sql.get(0)).contains("for no key update");
+    }
+  }
+}
