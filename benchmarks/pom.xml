@@ -16,7 +16,6 @@
   <properties>
     <maven.install.skip>true</maven.install.skip>
 
-    <db-scheduler.version>16.12.0</db-scheduler.version>
     <transaction-outbox.version>4.2.268</transaction-outbox.version>
     <jobrunr.version>8.7.0</jobrunr.version>
     <dbos.version>1.1.0-m6</dbos.version>

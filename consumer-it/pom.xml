@@ -38,11 +38,6 @@
 
     <dependency>
       <groupId>dev.handofffence</groupId>
-      <artifactId>fence-console</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.handofffence</groupId>
       <artifactId>fence-testing</artifactId>
       <scope>test</scope>
     </dependency>
@@ -117,48 +112,13 @@
   </build>
 
   <profiles>
-    <!-- The other half of the parent's profile. Among the tests, because it brings its own PostgreSQL. -->
+    <!-- The quickstart does not use this module. -->
     <profile>
       <id>quickstart</id>
       <properties>
-        <maven.test.skip>false</maven.test.skip>
-        <skipTests>true</skipTests>
-        <console>false</console><!-- -Dconsole opens it afterwards -->
+        <jooq.codegen.skip>true</jooq.codegen.skip>
+        <maven.main.skip>true</maven.main.skip>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>run-quickstart</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <classpathScope>test</classpathScope>
-                  <arguments>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <!-- It logs with a stack trace what the example says in a line. -->
-                    <argument>-Dorg.slf4j.simpleLogger.log.io.zonky.test=off</argument>
-                    <argument>-Dfence.test.server=${fence.test.server}</argument>
-                    <argument>-Dfence.test.image=${fence.test.image}</argument>
-                    <argument>-Dorg.jooq.no-logo=true</argument>
-                    <argument>-Dorg.jooq.no-tips=true</argument>
-                    <argument>-Dconsole=${console}</argument>
-                    <argument>-classpath</argument>
-                    <classpath />
-                    <argument>dev.handofffence.shop.Quickstart</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
 
     <!-- mvn -Pgetting-started install: installs the library and then follows docs/getting-started.md to the letter, in an empty

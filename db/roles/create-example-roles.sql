@@ -1,4 +1,4 @@
--- Creates the five roles for tests and the quickstart. A production host creates its own, with its own secrets.
+-- Creates the five roles for tests. A production host creates its own, with its own secrets.
 --
 --   PGOPTIONS="-c durable.example_password=..." psql -v ON_ERROR_STOP=1 -f db/roles/create-example-roles.sql
 --

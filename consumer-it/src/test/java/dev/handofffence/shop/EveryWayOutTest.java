@@ -9,7 +9,7 @@ import java.util.UUID;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.Test;
 
-/** The executor of the shop and of the quickstart, with everything that can go wrong. */
+/** The executor of the shop, with everything that can go wrong. */
 @FenceTest
 class EveryWayOutTest {
 

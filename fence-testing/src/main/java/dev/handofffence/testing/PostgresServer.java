@@ -140,8 +140,8 @@ public final class PostgresServer implements AutoCloseable {
 
   private static PostgresServer checked(Server server) {
     PostgresServer started = new PostgresServer(server);
-    Runtime.getRuntime().addShutdownHook(started.closeAtExit);
     try {
+      Runtime.getRuntime().addShutdownHook(started.closeAtExit); // throws if the JVM is exiting
       started.check();
       return started;
     } catch (RuntimeException e) {

@@ -1,0 +1,62 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.comparison.Scenario.Fault;
+import dev.handofffence.comparison.Scenario.Point;
+import java.util.concurrent.CompletableFuture;
+
+/** Applies a scenario to one payment. It does not know which library runs the job. Thread-safe. */
+final class FaultInjector {
+
+  private final Scenario scenario;
+  private final Runnable change;
+  private final CompletableFuture<Boolean> reached = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+  private volatile boolean takenOver;
+  private volatile boolean resumedAttemptFinished;
+
+  FaultInjector(Scenario scenario, Runnable change) {
+    this.scenario = scenario;
+    this.change = change;
+  }
+
+  /**
+   * Holds the first attempt that reaches the scenario's point, if its process is to be stopped.
+   *
+   * @return false if the request must fail
+   */
+  boolean reach(Point point) {
+    if (reached.isDone()) {
+      takenOver = true;
+    } else if (point == scenario.point() && reached.complete(true)) {
+      if (scenario.fault().stopsProcess()) {
+        return released.join();
+      }
+      change.run();
+      release();
+      return scenario.fault() != Fault.TIMEOUT;
+    }
+    return true;
+  }
+
+  boolean isReached() {
+    return reached.isDone();
+  }
+
+  boolean isTakenOver() {
+    return takenOver;
+  }
+
+  void release() {
+    released.complete(true);
+  }
+
+  void attemptFinished() {
+    if (released.isDone()) {
+      resumedAttemptFinished = true;
+    }
+  }
+
+  boolean isResumedAttemptFinished() {
+    return resumedAttemptFinished;
+  }
+}

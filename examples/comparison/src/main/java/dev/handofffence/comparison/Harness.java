@@ -1,0 +1,140 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.comparison.ProviderServer.Account;
+import dev.handofffence.comparison.Result.Status;
+import dev.handofffence.comparison.Scenario.Change;
+import dev.handofffence.comparison.Scenario.Fault;
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import javax.sql.DataSource;
+import org.awaitility.Awaitility;
+
+/**
+ * Runs payments under faults. Each attempt waits at its fault point until all have arrived, so one
+ * signal hits every payment exactly where its scenario says.
+ */
+final class Harness implements AutoCloseable {
+
+  private static final int SPARE_THREADS = 8;
+
+  private final PaymentDatabase database;
+  private final ProviderServer provider;
+  private final Consumer<String> progress;
+  private int lastId;
+
+  Harness(PostgresServer server, Consumer<String> progress) throws IOException {
+    this.database = new PaymentDatabase(server);
+    this.provider = new ProviderServer();
+    this.progress = progress;
+  }
+
+  DataSource dataSource() {
+    return database.pool;
+  }
+
+  /** Runs one payment per scenario and strategy. A run can contain kills or freezes, not both. */
+  List<Result> run(List<Scenario> scenarios, List<Strategy> strategies, int processes)
+      throws IOException {
+    List<Fault> faults =
+        scenarios.stream().map(Scenario::fault).filter(Fault::stopsProcess).distinct().toList();
+    if (faults.size() > 1) {
+      throw new IllegalArgumentException("Use a separate run for each of " + faults);
+    }
+    List<Account> all =
+        scenarios.stream()
+            .flatMap(scenario -> strategies.stream().map(s -> open(s, scenario)))
+            .toList();
+    List<Account> held =
+        all.stream().filter(a -> a.payment.scenario().fault().stopsProcess()).toList();
+    int threads = held.size() + SPARE_THREADS;
+    try (var workers = new WorkerProcesses(database.url, provider.url(), threads);
+        var replacement = new WorkerProcesses(database.url, provider.url(), SPARE_THREADS)) {
+      progress.accept(
+          "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
+      workers.start(processes);
+      progress.accept("running " + all.size() + " payments");
+      List<Account> others = all.stream().filter(a -> !held.contains(a)).toList();
+      others.forEach(a -> database.enqueue(a.payment));
+      awaitEach(others, "first attempt", a -> a.injector.isResumedAttemptFinished());
+      awaitEach(others, "final status", this::isSettled);
+      held.forEach(a -> database.enqueue(a.payment));
+      awaitEach(held, "fault point", a -> a.injector.isReached());
+      if (held.isEmpty()) {
+        workers.shutDown();
+      } else {
+        inject(faults.get(0), held, workers, replacement);
+      }
+      return all.stream().map(this::result).toList();
+    }
+  }
+
+  private void inject(
+      Fault fault, List<Account> held, WorkerProcesses workers, WorkerProcesses replacement)
+      throws IOException {
+    if (fault == Fault.KILL) {
+      workers.kill();
+    } else {
+      workers.signal("STOP");
+    }
+    progress.accept(
+        (fault == Fault.KILL ? "SIGKILL" : "SIGSTOP")
+            + " with "
+            + held.size()
+            + " payments in flight");
+    if (held.stream()
+        .anyMatch(a -> a.payment.scenario().change() != Change.NONE && a.injector.isTakenOver())) {
+      throw new IllegalStateException(
+          "A lease expired before the fault was injected. Repeat the run with less load.");
+    }
+    held.forEach(a -> database.applyChange(a.payment));
+    progress.accept(
+        "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
+    replacement.start(1);
+    awaitEach(held, "takeover", this::isSettled);
+    held.forEach(a -> a.injector.release());
+    if (fault == Fault.FREEZE) {
+      progress.accept("SIGCONT");
+      workers.signal("CONT");
+      // Shutting down earlier would cancel the attempts and hide late sends.
+      awaitEach(held, "resumed attempt", a -> a.injector.isResumedAttemptFinished());
+      workers.shutDown();
+      awaitEach(held, "final status", this::isSettled);
+    }
+    replacement.shutDown();
+  }
+
+  private Account open(Strategy strategy, Scenario scenario) {
+    Payment payment = new Payment(++lastId, strategy, scenario);
+    return provider.open(payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
+  }
+
+  private boolean isSettled(Account account) {
+    return database.finalStatus(account.payment).isPresent();
+  }
+
+  private Result result(Account account) {
+    Status status = database.finalStatus(account.payment).orElseThrow();
+    return new Result(account.payment, account.charges(), status, account.decision);
+  }
+
+  private static void awaitEach(List<Account> accounts, String what, Predicate<Account> condition) {
+    for (Account account : accounts) {
+      Awaitility.await(what + " of " + account.payment + " (WORKER_LOG=warn shows worker logs)")
+          .pollInSameThread()
+          .dontCatchUncaughtExceptions()
+          .pollDelay(Duration.ZERO)
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> condition.test(account));
+    }
+  }
+
+  @Override
+  public void close() {
+    provider.close();
+    database.close();
+  }
+}

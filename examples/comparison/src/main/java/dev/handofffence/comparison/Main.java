@@ -1,0 +1,81 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.console.ConsoleServer;
+import dev.handofffence.console.ConsoleUser;
+import dev.handofffence.console.FenceConsole;
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The entry point of {@code mvn -q -Pquickstart [-Dmatrix] [-Dconsole]}. */
+public final class Main {
+
+  private Main() {}
+
+  /**
+   * Runs the quickstart or the fault matrix on a temporary database.
+   *
+   * @param args unused
+   */
+  public static void main(String[] args) throws IOException {
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    Thread main = Thread.currentThread();
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(
+                () -> {
+                  // Ctrl-C stops the workers and the database; the resulting failures are not worth
+                  // a trace.
+                  main.setUncaughtExceptionHandler((thread, failure) -> {});
+                  // A server that is still starting can be stopped only once it is up.
+                  started.completeOnTimeout(false, 30, TimeUnit.SECONDS).join();
+                }));
+    System.out.println("Starting a temporary PostgreSQL database ...");
+    PostgresServer server;
+    try {
+      server = PostgresServer.shared();
+    } finally {
+      started.complete(true);
+    }
+    run(server);
+  }
+
+  private static void run(PostgresServer server) throws IOException {
+    try (Harness harness = new Harness(server, step -> System.out.println("   ... " + step))) {
+      if (Boolean.getBoolean("matrix")) {
+        Path page = Path.of(System.getProperty("matrix.page", "docs/comparison.md"));
+        System.out.print(FaultMatrix.update(page, harness));
+      } else {
+        Quickstart quickstart = new Quickstart(harness, System.out::println);
+        quickstart.showOutcomes();
+        quickstart.showKills();
+      }
+      if (Boolean.getBoolean("console")) {
+        try (ConsoleServer console = serveConsole(harness)) {
+          System.out.println("\nConsole: " + jobsPage(console) + "\nPress Enter to exit.");
+          System.in.read();
+        }
+      }
+    }
+  }
+
+  static ConsoleServer serveConsole(Harness harness) throws IOException {
+    ConsoleUser you = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Right.class));
+    return ConsoleServer.start(
+        FenceConsole.of(harness.dataSource()),
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        "",
+        headers -> Optional.of(you));
+  }
+
+  static URI jobsPage(ConsoleServer console) {
+    return URI.create("http://localhost:" + console.address().getPort() + "/works");
+  }
+}

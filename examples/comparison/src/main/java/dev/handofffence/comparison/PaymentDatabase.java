@@ -1,0 +1,134 @@
+package dev.handofffence.comparison;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.kagkarlsson.scheduler.SchedulerClient;
+import com.github.kagkarlsson.scheduler.task.TaskInstance;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.comparison.Result.Status;
+import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** A fresh database with the application's tables and both queues, owned by a non-superuser. */
+final class PaymentDatabase implements AutoCloseable {
+
+  private static final String ROLE = "fence_comparison";
+  private static final String PASSWORD = "only-for-tests";
+
+  final String url;
+  final HikariDataSource pool;
+  private final DSLContext db;
+  private final WorkQueue queue;
+  private final WorkOperator operator;
+  private final SchedulerClient scheduler;
+
+  PaymentDatabase(PostgresServer server) throws IOException {
+    String name = server.createDatabase();
+    DSL.using(server.superuser(name), SQLDialect.POSTGRES)
+        .execute(
+            """
+        DO $$
+          BEGIN
+            CREATE ROLE %1$s LOGIN PASSWORD '%2$s';
+          EXCEPTION
+            WHEN duplicate_object OR unique_violation THEN NULL;
+          END
+        $$;
+        ALTER DATABASE %3$s OWNER TO %1$s;
+        ALTER DATABASE %3$s SET synchronous_commit = on
+        """
+                .formatted(ROLE, PASSWORD, name));
+    url = server.jdbcUrl(name);
+    pool = pool(url);
+    db = DSL.using(pool, SQLDialect.POSTGRES);
+    WorkStore.of(pool).deploy();
+    try (InputStream schema = PaymentDatabase.class.getResourceAsStream("/comparison.sql")) {
+      db.execute(new String(Objects.requireNonNull(schema).readAllBytes(), UTF_8));
+    }
+    queue = WorkQueue.of(pool);
+    operator = WorkOperator.of(pool);
+    scheduler = SchedulerClient.Builder.create(pool).build();
+  }
+
+  static HikariDataSource pool(String url) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(url);
+    pool.setUsername(ROLE);
+    pool.setPassword(PASSWORD);
+    pool.setMinimumIdle(1);
+    return pool;
+  }
+
+  void enqueue(Payment payment) {
+    db.execute("INSERT INTO tenant VALUES (?) ON CONFLICT DO NOTHING", payment.tenant());
+    db.execute("INSERT INTO payment VALUES (?, ?)", payment.id(), payment.tenant());
+    if (payment.strategy().isFenced()) {
+      FencedCharge.enqueue(queue, payment);
+    } else {
+      scheduler.scheduleIfNotExists(
+          new TaskInstance<Void>(payment.strategy().name(), Integer.toString(payment.id())),
+          Instant.now());
+    }
+  }
+
+  void applyChange(Payment payment) {
+    switch (payment.scenario().change()) {
+      case NONE -> {}
+      case CUSTOMER_WITHDRAWS ->
+          db.execute("UPDATE payment SET authorized = false WHERE id = ?", payment.id());
+      case TENANT_DISABLED -> {
+        if (payment.strategy().isFenced()) {
+          operator.disable(payment.tenant(), Decision.because("account closed"));
+        } else {
+          db.execute("UPDATE tenant SET enabled = false WHERE id = ?", payment.tenant());
+        }
+      }
+    }
+  }
+
+  /** Returns the recorded status, or empty while the queue is still processing the payment. */
+  Optional<Status> finalStatus(Payment payment) {
+    if (!payment.strategy().isFenced()) {
+      return db.resultQuery(
+              "SELECT status FROM payment WHERE id = ? AND NOT EXISTS"
+                  + " (SELECT FROM scheduled_tasks WHERE task_instance = id::text)",
+              payment.id())
+          .fetchOptionalInto(String.class)
+          .map(Status::valueOf);
+    }
+    var job =
+        queue
+            .scope(payment.tenant())
+            .find(FencedCharge.contractOf(payment.strategy()), payment.key());
+    return switch (job.orElseThrow().state()) {
+      case SUCCEEDED -> Optional.of(Status.PAID);
+      case FAILED, CANCELED -> Optional.of(Status.UNPAID);
+      case SUSPENDED ->
+          awaitsReconciler(payment) ? Optional.empty() : Optional.of(Status.NEEDS_OPERATOR);
+      default -> Optional.empty();
+    };
+  }
+
+  private boolean awaitsReconciler(Payment payment) {
+    var job = operator.list(WorkFilter.key(payment.key()), 1).get(0);
+    boolean changedSince = job.suspendReason().isEmpty();
+    return changedSince || (payment.strategy() == Strategy.RECONCILER && job.isInDoubt());
+  }
+
+  @Override
+  public void close() {
+    pool.close();
+  }
+}

@@ -1,0 +1,81 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.comparison.Scenario.Change;
+import dev.handofffence.comparison.Scenario.Fault;
+import dev.handofffence.comparison.Scenario.Point;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Shows the three fence outcomes, then kills workers in the middle of 200 payments. */
+record Quickstart(Harness harness, Consumer<String> out) {
+
+  static final int PAYMENTS = 200;
+  private static final int KILLED_PER_POINT = 10;
+  private static final String ROW = "   %-27s%14s%15s%13s%18s";
+
+  List<Result> showOutcomes() throws IOException {
+    out.accept("\n1. Right before the charge, the fence makes one decision in the database.");
+    List<Scenario> scenarios =
+        Stream.of(Change.NONE, Change.CUSTOMER_WITHDRAWS, Change.TENANT_DISABLED)
+            .map(Scenario.UNDISTURBED::with)
+            .toList();
+    List<String> labels =
+        List.of("nothing changed", "the customer withdrew", "the tenant was disabled");
+    List<Result> results = harness.run(scenarios, List.of(Strategy.MANUAL), 1);
+    out.accept("");
+    for (int i = 0; i < results.size(); i++) {
+      String code = results.get(i).decision();
+      String outcome =
+          Set.of("prepared", "denied").contains(code) ? code : "refused (" + code + ")";
+      out.accept(
+          "   %-27s%-21scharges: %s".formatted(labels.get(i), outcome, results.get(i).charges()));
+    }
+    return results;
+  }
+
+  List<Result> showKills() throws IOException {
+    out.accept("\n2. " + PAYMENTS + " payments per library; the provider has no idempotency keys.");
+    out.accept(
+        "   Workers are killed with "
+            + KILLED_PER_POINT
+            + " payments per library at each of four points:");
+    out.accept("   before the check, after the check, in the send, and after the send.");
+    List<Strategy> strategies = List.of(Strategy.PLAIN, Strategy.RECONCILER);
+    List<Result> results = runKills(harness, strategies);
+    out.accept("");
+    out.accept(
+        ROW.formatted(
+            "The provider's ledger",
+            "charged once",
+            "charged twice",
+            "not charged",
+            "need an operator"));
+    for (Strategy strategy : strategies) {
+      Totals totals = Totals.of(strategy, results);
+      out.accept(
+          ROW.formatted(
+              strategy.label,
+              totals.chargedOnce(),
+              totals.chargedTwice(),
+              totals.notCharged(),
+              totals.needOperator()));
+    }
+    out.accept("\nA hand-written ledger with provider lookup also prevents these double charges.");
+    out.accept("docs/comparison.md has all faults, including the ties and the losses.");
+    return results;
+  }
+
+  static List<Result> runKills(Harness harness, List<Strategy> strategies) throws IOException {
+    List<Scenario> scenarios = new ArrayList<>();
+    for (Point point : Point.values()) {
+      scenarios.addAll(Collections.nCopies(KILLED_PER_POINT, Scenario.of(Fault.KILL, point)));
+    }
+    scenarios.addAll(Collections.nCopies(PAYMENTS - scenarios.size(), Scenario.UNDISTURBED));
+    return harness.run(scenarios, strategies, 2);
+  }
+}

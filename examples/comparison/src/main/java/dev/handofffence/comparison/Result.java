@@ -1,0 +1,30 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.comparison.Scenario.Change;
+import dev.handofffence.comparison.Scenario.Point;
+
+/**
+ * How a payment ended.
+ *
+ * @param charges entries in the provider's ledger
+ * @param status what the application has recorded
+ * @param decision the fence's last decision; empty for db-scheduler
+ */
+record Result(Payment payment, int charges, Status status, String decision) {
+
+  enum Status {
+    PAID,
+    UNPAID,
+    NEEDS_OPERATOR
+  }
+
+  /** Formats a cell of the matrix; docs/comparison.md has the legend. */
+  String cell() {
+    Scenario scenario = payment.scenario();
+    boolean forbidden = scenario.change() != Change.NONE && scenario.point() != Point.AFTER_SEND;
+    boolean misrecorded = status == (charges > 0 ? Status.UNPAID : Status.PAID);
+    String text =
+        charges + (status == Status.NEEDS_OPERATOR ? " H" : "") + (misrecorded ? " R" : "");
+    return misrecorded || charges > (forbidden ? 0 : 1) ? "**" + text + "**" : text;
+  }
+}

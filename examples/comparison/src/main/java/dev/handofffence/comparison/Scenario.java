@@ -1,0 +1,62 @@
+package dev.handofffence.comparison;
+
+import java.util.Locale;
+
+/**
+ * What happens to one payment: a fault at a point of its first attempt, and a change during it.
+ *
+ * @param keys whether the provider honors idempotency keys
+ */
+record Scenario(Fault fault, Point point, Change change, boolean keys) {
+
+  static final Scenario UNDISTURBED = of(Fault.STALL, Point.BEFORE_CHECK);
+
+  enum Fault {
+    /** The attempt waits only until the change has committed, and keeps its lease. */
+    STALL,
+    /** The request fails with HTTP 504. */
+    TIMEOUT,
+    /** SIGSTOP until another worker has finished the job, then SIGCONT. */
+    FREEZE,
+    /** SIGKILL. */
+    KILL;
+
+    boolean stopsProcess() {
+      return this == FREEZE || this == KILL;
+    }
+  }
+
+  /** The points that every strategy passes, in this order. */
+  enum Point {
+    BEFORE_CHECK,
+    /** The check has committed; a local clock check may still follow. */
+    AFTER_CHECK,
+    /** Inside the provider's client, before the request leaves. */
+    IN_SEND,
+    /** The provider has charged; the worker has not seen the response. */
+    AFTER_SEND
+  }
+
+  enum Change {
+    NONE,
+    CUSTOMER_WITHDRAWS,
+    TENANT_DISABLED
+  }
+
+  static Scenario of(Fault fault, Point point) {
+    return new Scenario(fault, point, Change.NONE, false);
+  }
+
+  Scenario with(Change during) {
+    return new Scenario(fault, point, during, keys);
+  }
+
+  Scenario withKeys(boolean honored) {
+    return new Scenario(fault, point, change, honored);
+  }
+
+  String label() {
+    String label = fault + " " + point + (change == Change.NONE ? "" : ", " + change);
+    return label.replace('_', ' ').toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,17 @@
+package dev.handofffence.comparison;
+
+import dev.handofffence.comparison.Result.Status;
+import java.util.List;
+
+/** The payments of one strategy, counted by outcome. */
+record Totals(long chargedOnce, long chargedTwice, long notCharged, long needOperator) {
+
+  static Totals of(Strategy strategy, List<Result> results) {
+    List<Result> own = results.stream().filter(r -> r.payment().strategy() == strategy).toList();
+    return new Totals(
+        own.stream().filter(r -> r.charges() == 1).count(),
+        own.stream().filter(r -> r.charges() > 1).count(),
+        own.stream().filter(r -> r.charges() == 0).count(),
+        own.stream().filter(r -> r.status() == Status.NEEDS_OPERATOR).count());
+  }
+}

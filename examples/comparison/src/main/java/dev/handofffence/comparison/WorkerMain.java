@@ -1,0 +1,41 @@
+package dev.handofffence.comparison;
+
+import com.github.kagkarlsson.scheduler.Scheduler;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.time.Duration;
+
+/** A worker process. It runs both libraries, so one signal hits both at the same instant. */
+public final class WorkerMain {
+
+  /** How long a worker of either library may be silent before its jobs are taken over. */
+  static final Duration LEASE = Duration.ofSeconds(8);
+
+  static final String READY = "ready";
+
+  private WorkerMain() {}
+
+  /**
+   * Shuts down gracefully on any input, and immediately when the parent process is gone.
+   *
+   * @param args the JDBC URL, the provider's URL, and the number of threads per library
+   */
+  public static void main(String[] args) throws IOException {
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, failure) -> {
+              failure.printStackTrace();
+              Runtime.getRuntime().halt(1);
+            });
+    ProviderClient provider = new ProviderClient(args[1]);
+    int threads = Integer.parseInt(args[2]);
+    Worker worker = FencedCharge.start(PaymentDatabase.pool(args[0]), provider, threads);
+    Scheduler scheduler = DbSchedulerTasks.start(PaymentDatabase.pool(args[0]), provider, threads);
+    System.out.println(READY);
+    if (System.in.read() != -1) {
+      worker.close();
+      scheduler.stop();
+    }
+    Runtime.getRuntime().halt(0);
+  }
+}

@@ -1,0 +1,54 @@
+package dev.handofffence.comparison;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.comparison.Result.Status;
+import dev.handofffence.comparison.Scenario.Fault;
+import dev.handofffence.comparison.Scenario.Point;
+import dev.handofffence.console.ConsoleServer;
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Tag("slow")
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
+class QuickstartTest {
+
+  @Test
+  void showsThreeOutcomesAndTheDocumentedCounts() throws IOException {
+    List<String> lines = new ArrayList<>();
+    try (Harness harness = new Harness(PostgresServer.shared(), lines::add)) {
+      Quickstart quickstart = new Quickstart(harness, lines::add);
+
+      assertThat(quickstart.showOutcomes()).extracting(Result::charges).containsExactly(1, 0, 0);
+      List<Result> results = quickstart.showKills();
+
+      assertThat(results).extracting(Result::status).containsOnly(Status.PAID);
+      assertThat(results)
+          .filteredOn(result -> result.charges() > 1)
+          .extracting(result -> result.payment().scenario())
+          .containsOnly(Scenario.of(Fault.KILL, Point.AFTER_SEND));
+      try (ConsoleServer console = Main.serveConsole(harness);
+          InputStream page = Main.jobsPage(console).toURL().openStream()) {
+        assertThat(new String(page.readAllBytes(), UTF_8)).contains("charge-reconciler");
+      }
+    }
+    assertThat(String.join("\n", lines).replaceAll(" +", " "))
+        .containsSubsequence(
+            "nothing changed prepared",
+            "the customer withdrew denied",
+            "the tenant was disabled refused",
+            "SIGKILL with 80 payments in flight",
+            "db-scheduler, plain check 190 10 0 0",
+            "Handoff Fence, reconciler 200 0 0 0");
+    assertThat(ProcessHandle.current().children().map(p -> p.info().commandLine().orElse("")))
+        .noneMatch(command -> command.contains(WorkerMain.class.getName()));
+  }
+}
