@@ -11,7 +11,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $value }} Works of {{ $labels.contract }} wait after {{ $labels.code }}"
-          description: "The provider refuses or does not answer. The Works are tried again by themselves. When it is back, runNow saves the wait."
+          description: "The provider refuses or does not answer. The Works are tried again by themselves. When it is back, retry saves the wait."
       - alert: FenceWorkOverdue
         expr: max by (contract) (fence_work_overdue_seconds) > 300
         for: 1m

@@ -91,7 +91,7 @@ CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
               AND l.granted
               AND l.pid <> pg_catalog.pg_backend_pid());
 
-CREATE FUNCTION durable.refuse_change() RETURNS trigger
+CREATE FUNCTION durable.reject_change() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = ''
 AS
@@ -109,12 +109,12 @@ CREATE TABLE durable.store
     active_epoch   uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
     epoch_no       integer     NOT NULL DEFAULT 1,
     schema_version integer     NOT NULL,
-    oldest_reader  integer     NOT NULL,
-    oldest_writer  integer     NOT NULL,
+    min_reader_version  integer     NOT NULL,
+    min_writer_version  integer     NOT NULL,
     created_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT store_pk PRIMARY KEY (singleton),
     CONSTRAINT store_is_one_row CHECK (singleton),
-    CONSTRAINT store_versions CHECK (oldest_reader BETWEEN 1 AND oldest_writer AND oldest_writer <= schema_version)
+    CONSTRAINT store_versions CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
 );
 
 COMMENT ON TABLE durable.store IS 'The one row that says which store this is and which epoch may use it.';
@@ -139,7 +139,7 @@ COMMENT ON TABLE durable.epoch IS 'Append-only record of every epoch activation.
 
 CREATE TRIGGER epoch_is_append_only
     BEFORE UPDATE OR DELETE OR TRUNCATE ON durable.epoch
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
 -- No writer can forget the lock that runtimes rely on.
 CREATE FUNCTION durable.guard_store_change() RETURNS trigger
@@ -160,9 +160,9 @@ CREATE TRIGGER store_change_takes_the_epoch_lock
 
 CREATE TRIGGER store_is_permanent
     BEFORE DELETE OR TRUNCATE ON durable.store
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
-INSERT INTO durable.store (schema_version, oldest_reader, oldest_writer)
+INSERT INTO durable.store (schema_version, min_reader_version, min_writer_version)
 VALUES (1, 1, 1);
 
 INSERT INTO durable.epoch (epoch_no, epoch, actor, reason)

@@ -12,7 +12,7 @@ CREATE TYPE durable.dispatch_state AS ENUM ('ready', 'leased', 'suspended');
 CREATE TYPE durable.suspend_reason AS ENUM ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution',
     'contract_unavailable', 'scope_disabled');
 CREATE TYPE durable.permit_state AS ENUM ('admitted', 'no_effect', 'applied', 'unresolved');
-CREATE TYPE durable.work_end AS ENUM ('failed', 'canceled');
+CREATE TYPE durable.final_state AS ENUM ('failed', 'canceled');
 
 CREATE TABLE durable.scope
 (
@@ -52,7 +52,7 @@ CREATE TRIGGER scope_change_takes_the_scope_lock
     FOR EACH ROW EXECUTE FUNCTION durable.guard_scope_change();
 CREATE TRIGGER scope_is_permanent
     BEFORE DELETE OR TRUNCATE ON durable.scope
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
 CREATE TABLE durable.contract
 (
@@ -68,15 +68,15 @@ CREATE TABLE durable.contract
     max_age            interval,
     attempt_offsets    bigint[],
     lease_duration     interval NOT NULL,
-    lease_max_lifetime interval NOT NULL,
-    notify_end         boolean  NOT NULL DEFAULT false,
+    attempt_timeout interval NOT NULL,
+    notify_on_completion         boolean  NOT NULL DEFAULT false,
     CONSTRAINT contract_pk PRIMARY KEY (contract_key)
 );
 
 COMMENT ON TABLE durable.contract IS 'What a Work was accepted with: a definition of the application and its policies. '
     'Another policy is another row, so that a Work keeps its own. The key is a digest of all other columns.';
 COMMENT ON COLUMN durable.contract.max_age IS 'No attempt begins later than this after the first was due.';
-COMMENT ON COLUMN durable.contract.notify_end IS 'The application is told when a Work has ended.';
+COMMENT ON COLUMN durable.contract.notify_on_completion IS 'The application is told when a Work has ended.';
 COMMENT ON COLUMN durable.contract.attempt_offsets IS 'Attempt plan: when each attempt is due, in microseconds from acceptance on.';
 
 CREATE INDEX contract_of_name ON durable.contract (name, version);
@@ -103,13 +103,13 @@ CREATE INDEX worker_idle ON durable.worker (idle_until) WHERE idle_until IS NOT 
 -- Written once; again only when the Work fails, is canceled, is run again, or loses its payload to retention.
 CREATE TABLE durable.work
 (
-    accepted_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
-    ended_at        timestamptz,
+    enqueued_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    finished_at        timestamptz,
     deadline_at     timestamptz,
     scope_key       bigint      NOT NULL,
     contract_key    bigint      NOT NULL,
     revision        integer,
-    ended           durable.work_end,
+    final_state           durable.final_state,
     work_id         uuid        NOT NULL,
     fingerprint     bytea       NOT NULL,
     command_id      text        COLLATE "C" NOT NULL,
@@ -131,13 +131,13 @@ ALTER TABLE durable.work ALTER COLUMN scope_key SET (n_distinct = 1);
 
 COMMENT ON TABLE durable.work IS 'What was accepted. While the Work has not ended, dispatch says the rest; a success is told by its permit.';
 COMMENT ON COLUMN durable.work.work_id IS 'Ordered by time, so that retention walks along the key. It is also the key that the provider gets.';
-COMMENT ON COLUMN durable.work.ended IS 'Set, with ended_at, revision, code and the deadline, when the Work failed or was canceled: '
+COMMENT ON COLUMN durable.work.final_state IS 'Set, with finished_at, revision, code and the deadline, when the Work failed or was canceled: '
     'what it needs to be run again.';
 COMMENT ON COLUMN durable.work.headers IS 'Names and values in turns, as the acceptor gave them.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after retention: then only the identity is remembered.';
 
 -- The few that failed or were canceled, for operators and for retention.
-CREATE INDEX work_without_effect ON durable.work (scope_key, work_id) WHERE ended IS NOT NULL AND payload IS NOT NULL;
+CREATE INDEX work_without_effect ON durable.work (scope_key, work_id) WHERE final_state IS NOT NULL AND payload IS NOT NULL;
 
 CREATE TABLE durable.dispatch
 (
@@ -145,23 +145,23 @@ CREATE TABLE durable.dispatch
     leased_at           timestamptz,
     lease_expires_at    timestamptz,
     deadline_at         timestamptz,
-    last_start_at       timestamptz,
+    start_deadline_at       timestamptz,
     cancel_requested_at timestamptz,
-    ask_at              timestamptz,
+    reconcile_at              timestamptz,
     scope_key           bigint      NOT NULL,
     contract_key        bigint      NOT NULL,
     epoch_no            integer     NOT NULL,
     revision            integer     NOT NULL DEFAULT 1,
     lease_generation    integer     NOT NULL DEFAULT 0,
     attempt             integer     NOT NULL DEFAULT 0,
-    lost                smallint    NOT NULL DEFAULT 0,
-    declined            smallint    NOT NULL DEFAULT 0,
-    asked               smallint    NOT NULL DEFAULT 0,
+    lost_lease_count                smallint    NOT NULL DEFAULT 0,
+    decode_failure_count            smallint    NOT NULL DEFAULT 0,
+    reconcile_count               smallint    NOT NULL DEFAULT 0,
     rank                smallint    NOT NULL DEFAULT 4,
     state               durable.dispatch_state NOT NULL DEFAULT 'ready',
     reason              durable.suspend_reason,
-    in_doubt            boolean     NOT NULL DEFAULT false,
-    notify_end          boolean     NOT NULL DEFAULT false,
+    ambiguous            boolean     NOT NULL DEFAULT false,
+    notify_on_completion          boolean     NOT NULL DEFAULT false,
     work_id             uuid        NOT NULL,
     lease_owner         uuid,
     CONSTRAINT dispatch_pk PRIMARY KEY (scope_key, work_id)
@@ -169,25 +169,25 @@ CREATE TABLE durable.dispatch
 
 COMMENT ON TABLE durable.dispatch IS 'A Work that has not ended, and everything about it that changes.';
 COMMENT ON COLUMN durable.dispatch.due_at IS 'Ready: when it may run. Suspended: since when.';
-COMMENT ON COLUMN durable.dispatch.last_start_at IS 'No attempt begins at this moment or later: acceptance, the delay of the request and the max_age of the contract.';
-COMMENT ON COLUMN durable.dispatch.ask_at IS 'Suspended: when a reconciler may be asked about the effect.';
+COMMENT ON COLUMN durable.dispatch.start_deadline_at IS 'No attempt begins at this moment or later: acceptance, the delay of the request and the max_age of the contract.';
+COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'Suspended: when a reconciler may be asked about the effect.';
 COMMENT ON COLUMN durable.dispatch.revision IS 'Grows with every change but the renewal of a lease.';
 COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token: grows with every claim and never goes back.';
 COMMENT ON COLUMN durable.dispatch.attempt IS 'Attempts that count.';
-COMMENT ON COLUMN durable.dispatch.lost IS 'Claims that ended without a report: up to a hundred do not count as attempts.';
-COMMENT ON COLUMN durable.dispatch.declined IS 'How often in a row a worker could not read the payload or build the executor.';
+COMMENT ON COLUMN durable.dispatch.lost_lease_count IS 'Claims that ended without a report: up to a hundred do not count as attempts.';
+COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'How often in a row a worker could not read the payload or build the executor.';
 COMMENT ON COLUMN durable.dispatch.rank IS 'Nine less the priority: the lowest goes first, so that all columns of the index run the same way.';
-COMMENT ON COLUMN durable.dispatch.in_doubt IS 'An earlier effect is possible: an unresolved permit, or a restored store. Then the Work ends neither as failed nor as canceled.';
+COMMENT ON COLUMN durable.dispatch.ambiguous IS 'An earlier effect is possible: an unresolved permit, or a restored store. Then the Work ends neither as failed nor as canceled.';
 
 -- Lane by lane: one contract of one tenant at one rank, by due time. Work of another epoch is another part of the index.
 CREATE INDEX dispatch_ready ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
 -- By owner and not by time of expiry: a renewal changes no index.
 CREATE INDEX dispatch_leased ON durable.dispatch (lease_owner) WHERE state = 'leased';
 -- When the last moment of a Work has passed before it was taken, it is ended: only those that have one are here.
-CREATE INDEX dispatch_expiring ON durable.dispatch (epoch_no, least(deadline_at, last_start_at))
-    WHERE state = 'ready' AND least(deadline_at, last_start_at) IS NOT NULL;
+CREATE INDEX dispatch_expiring ON durable.dispatch (epoch_no, least(deadline_at, start_deadline_at))
+    WHERE state = 'ready' AND least(deadline_at, start_deadline_at) IS NOT NULL;
 CREATE INDEX dispatch_suspended ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
-CREATE INDEX dispatch_to_ask ON durable.dispatch (epoch_no, contract_key, scope_key, ask_at) WHERE ask_at IS NOT NULL;
+CREATE INDEX dispatch_to_ask ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 
 -- One row for each effect that was allowed, committed before the effect.
 CREATE TABLE durable.permit
@@ -211,32 +211,32 @@ COMMENT ON COLUMN durable.permit.lease_owner IS 'Null: made from evidence, since
 
 -- The application has to be told that a Work has ended. Written by the transaction that ends it, be it a worker's, the application's or an operator's; removed
 -- by the transaction in which the application is told.
-CREATE TABLE durable.notice
+CREATE TABLE durable.completion_event
 (
     due_at       timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     scope_key    bigint      NOT NULL,
     contract_key bigint      NOT NULL,
     revision     integer     NOT NULL,
-    tries        integer     NOT NULL DEFAULT 0,
+    attempts        integer     NOT NULL DEFAULT 0,
     work_id      uuid        NOT NULL,
     code         text,
-    CONSTRAINT notice_pk PRIMARY KEY (scope_key, work_id, revision)
+    CONSTRAINT completion_event_pk PRIMARY KEY (scope_key, work_id, revision)
 );
 
-COMMENT ON TABLE durable.notice IS 'An end of a Work that its application has not been told of yet.';
-COMMENT ON COLUMN durable.notice.revision IS 'That of the Work when it ended: it can be run again and end again.';
-COMMENT ON COLUMN durable.notice.code IS 'Why the application could not be told at the last try.';
+COMMENT ON TABLE durable.completion_event IS 'An end of a Work that its application has not been told of yet.';
+COMMENT ON COLUMN durable.completion_event.revision IS 'That of the Work when it ended: it can be run again and end again.';
+COMMENT ON COLUMN durable.completion_event.code IS 'Why the application could not be told at the last try.';
 
-CREATE INDEX notice_due ON durable.notice (contract_key, due_at);
+CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, due_at);
 
 -- The end of a Work is the removal of its dispatch row: no way to end one can forget the notice.
-CREATE FUNCTION durable.leave_notice() RETURNS trigger
+CREATE FUNCTION durable.insert_completion_event() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = ''
 AS
 $$
 BEGIN
-    INSERT INTO durable.notice (scope_key, contract_key, revision, work_id)
+    INSERT INTO durable.completion_event (scope_key, contract_key, revision, work_id)
     VALUES (OLD.scope_key, OLD.contract_key, OLD.revision, OLD.work_id);
     RETURN NULL;
 END
@@ -244,7 +244,7 @@ $$;
 
 CREATE TRIGGER end_leaves_a_notice
     AFTER DELETE ON durable.dispatch
-    FOR EACH ROW WHEN (OLD.notify_end) EXECUTE FUNCTION durable.leave_notice();
+    FOR EACH ROW WHEN (OLD.notify_on_completion) EXECUTE FUNCTION durable.insert_completion_event();
 
 -- Events that no other row tells: suspensions, decisions of people, late reports.
 CREATE TABLE durable.work_event
@@ -286,13 +286,13 @@ COMMENT ON COLUMN durable.operator_command.affected IS 'How many Works it has ch
 
 CREATE TRIGGER work_event_is_not_rewritten
     BEFORE UPDATE OR TRUNCATE ON durable.work_event
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 CREATE TRIGGER permit_facts_are_not_rewritten
     BEFORE UPDATE OF granted_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner ON durable.permit
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 CREATE TRIGGER permit_is_not_truncated
     BEFORE TRUNCATE ON durable.permit
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.refuse_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
 -- A transaction names the scopes that it works for in the setting durable.scopes, as '{key,key}'; the rows of all other
 -- scopes do not exist for it. The sub-select reads the setting once per statement. IS TRUE keeps PostgreSQL from using
@@ -303,7 +303,7 @@ $$
         scope_owned text;
     BEGIN
         FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'work_event', 'operator_command',
-            'notice']
+            'completion_event']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I FORCE ROW LEVEL SECURITY', scope_owned);

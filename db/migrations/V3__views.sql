@@ -5,33 +5,33 @@ SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds')
 -- because PostgreSQL plans it into the statement that asks. It reads with the rights of its owner, who needs this policy.
 CREATE POLICY places_of_every_scope ON durable.dispatch FOR SELECT TO CURRENT_USER USING (true);
 
-CREATE VIEW durable.place AS
-SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, ask_at, work_id,
-       least(deadline_at, last_start_at) AS expires_at
+CREATE VIEW durable.dispatch_queue AS
+SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
+       least(deadline_at, start_deadline_at) AS expires_at
 FROM durable.dispatch;
 
-COMMENT ON VIEW durable.place IS 'Where there is something to do, in every scope. For the dispatcher.';
+COMMENT ON VIEW durable.dispatch_queue IS 'Where there is something to do, in every scope. For the dispatcher.';
 
-CREATE POLICY notices_of_every_scope ON durable.notice FOR SELECT TO CURRENT_USER USING (true);
+CREATE POLICY notices_of_every_scope ON durable.completion_event FOR SELECT TO CURRENT_USER USING (true);
 
-CREATE VIEW durable.due_notice AS
-SELECT scope_key, work_id, revision, contract_key, due_at, tries
-FROM durable.notice;
+CREATE VIEW durable.due_completion_event AS
+SELECT scope_key, work_id, revision, contract_key, due_at, attempts
+FROM durable.completion_event;
 
-COMMENT ON VIEW durable.due_notice IS 'Ends that applications have to be told of, in every scope. For the dispatcher.';
+COMMENT ON VIEW durable.due_completion_event IS 'Ends that applications have to be told of, in every scope. For the dispatcher.';
 
 CREATE POLICY listing_of_every_scope ON durable.scope FOR SELECT TO CURRENT_USER USING (true);
 
-CREATE VIEW durable.every_scope AS
+CREATE VIEW durable.all_scopes AS
 SELECT scope_key, scope_id, created_at, disabled_at, disabled_by, disable_reason
 FROM durable.scope;
 
-COMMENT ON VIEW durable.every_scope IS 'Names and states of all scopes. For operators.';
+COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
 
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.command_id, w.idempotency_key, w.accepted_at,
+SELECT w.scope_key, w.work_id, w.contract_key, w.command_id, w.idempotency_key, w.enqueued_at,
        CASE
-           WHEN d.work_id IS NULL THEN coalesce(w.ended::text, 'succeeded')
+           WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'
            ELSE d.state::text END AS state,
        CASE
@@ -41,8 +41,8 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.command_id, w.idempotency_key, 
        coalesce(d.attempt, (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
                 0) AS attempt,
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at,
-       coalesce(d.deadline_at, w.deadline_at) AS deadline_at, d.last_start_at, d.cancel_requested_at,
-       d.in_doubt OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS in_doubt, d.epoch_no, w.ended_at, w.code
+       coalesce(d.deadline_at, w.deadline_at) AS deadline_at, d.start_deadline_at, d.cancel_requested_at,
+       d.ambiguous OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS ambiguous, d.epoch_no, w.finished_at, w.code
 FROM durable.work w
          LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
 WHERE w.payload IS NOT NULL;
@@ -50,7 +50,7 @@ WHERE w.payload IS NOT NULL;
 COMMENT ON VIEW durable.work_state IS 'State of each Work: that of dispatch until it ends, then that of work; otherwise it succeeded.';
 
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.accepted_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'accepted' AS event,
+SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'accepted' AS event,
        NULL::text AS code, NULL::text AS actor, NULL::text AS reason
 FROM durable.work w
 WHERE w.payload IS NOT NULL
@@ -67,9 +67,9 @@ UNION ALL
 SELECT e.scope_key, e.work_id, e.recorded_at, e.lease_generation, 3, e.event, e.code, e.actor, e.reason
 FROM durable.work_event e
 UNION ALL
-SELECT w.scope_key, w.work_id, w.ended_at, 2147483647, 4, w.ended::text, w.code, NULL, NULL
+SELECT w.scope_key, w.work_id, w.finished_at, 2147483647, 4, w.final_state::text, w.code, NULL, NULL
 FROM durable.work w
-WHERE w.ended IS NOT NULL
+WHERE w.final_state IS NOT NULL
   AND w.payload IS NOT NULL;
 
 COMMENT ON VIEW durable.work_history IS 'What happened to each Work, read from the rows that were written anyway. Order by recorded_at, lease_generation, step.';
@@ -81,7 +81,7 @@ SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, c.name AS contr
            WHEN s.state <> 'succeeded' THEN coalesce(s.code, s.reason,
                (SELECT p.code FROM durable.permit p WHERE p.scope_key = s.scope_key AND p.work_id = s.work_id AND p.code IS NOT NULL
                 ORDER BY p.lease_generation DESC LIMIT 1)) END AS code,
-       s.accepted_at
+       s.enqueued_at
 FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
          JOIN durable.contract c ON c.contract_key = s.contract_key;

@@ -77,7 +77,7 @@ BEGIN
                   (SELECT w.work_id
                    FROM durable.work w
                    WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < too_young
-                     AND w.ended IS NOT NULL AND w.payload IS NOT NULL
+                     AND w.final_state IS NOT NULL AND w.payload IS NOT NULL
                    ORDER BY w.work_id
                    LIMIT max_rows)
                   ORDER BY work_id
@@ -93,9 +93,9 @@ BEGIN
                  FROM durable.work w
                  WHERE w.scope_key = scope
                    AND w.work_id = ANY (locked)
-                   AND coalesce(w.ended::text, 'succeeded') = ANY (states)
+                   AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
                    AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id)
-                   AND NOT EXISTS (SELECT FROM durable.notice n WHERE n.scope_key = scope AND n.work_id = w.work_id)
+                   AND NOT EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = w.work_id)
                    AND ended_before > (SELECT pg_catalog.max(h.recorded_at)
                                        FROM durable.work_history h
                                        WHERE h.scope_key = scope AND h.work_id = w.work_id));
@@ -113,7 +113,7 @@ $$;
 -- Removes what is left of Work that was accepted longer ago than the window and is empty, and operators' commands of that
 -- age. From then on the same command is a new one, so the window is a promise to those who repeat commands. Goes on as the
 -- function above.
-CREATE FUNCTION durable.remove_identities(keep_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
+CREATE FUNCTION durable.remove_expired_keys(keep_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = ''
@@ -140,7 +140,7 @@ BEGIN
     WHERE w.scope_key = scope
       AND w.work_id = ANY (seen)
       AND w.payload IS NULL
-      AND w.accepted_at < used_before;
+      AND w.enqueued_at < used_before;
     GET DIAGNOSTICS removed = ROW_COUNT;
     DELETE
     FROM durable.operator_command c

@@ -4,9 +4,9 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
@@ -15,10 +15,11 @@ import org.springframework.stereotype.Component;
 /** Charges the card of an order, and tells the order how that ended. */
 @Component
 record ChargeCard(PaymentProvider provider)
-    implements WorkExecutor<Charge, String>, WorkEndListener<Charge, String> {
+    implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED).notifyEnd();
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .notifyOnCompletion();
 
   @Override
   public WorkContract<Charge, String> contract() {
@@ -28,7 +29,7 @@ record ChargeCard(PaymentProvider provider)
   @Override
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
     return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
-        .ifDenied(failedWithoutEffect("not_authorised"))
+        .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(CardDeclined.class, e -> failedWithoutEffect("card_declined"))
         .thenSend(key -> provider.charge(key, work.payload()));
   }
@@ -40,7 +41,7 @@ record ChargeCard(PaymentProvider provider)
   }
 
   @Override
-  public void ended(DSLContext tx, Work<Charge, String> work) {
+  public void onCompletion(DSLContext tx, Work<Charge, String> work) {
     tx.execute(
         "update orders set payment = ?, reference = ? where id = ?",
         work.code().orElse(work.state().name()),

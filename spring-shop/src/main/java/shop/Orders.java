@@ -27,7 +27,7 @@ class Orders {
   @Transactional
   public UUID create(@RequestParam("customer") int customer, @RequestParam("cents") long cents) {
     Charge charge = new Charge(UUID.randomUUID(), customer, cents);
-    queue.accept(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
+    queue.enqueue(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
     db.execute(
         "insert into orders (id, customer_id, amount_cents) values (?, ?, ?)",
         charge.orderId(),

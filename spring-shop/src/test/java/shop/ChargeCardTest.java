@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @FenceTest
 class ChargeCardTest {
 
-  private final FakeProvider<String> bank = FakeProvider.answering(() -> "ch_1");
+  private final FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
 
   @BeforeEach
   void register(TestWorker worker) {
@@ -32,12 +32,12 @@ class ChargeCardTest {
   void customerWithoutAuthorisation_isNotCharged(TestWorker worker) {
     Work<Charge, String> work = worker.run(request(2));
     assertThat(work.state()).isEqualTo(WorkState.FAILED);
-    assertThat(work.code()).contains("not_authorised");
+    assertThat(work.code()).contains("not_authorized");
     assertThat(bank.effects()).isEmpty();
   }
 
   @Test
   void noWayOut_chargesTwice(TestWorker worker) {
-    worker.everyWayOut(() -> request(1), bank);
+    worker.verifyFailureModes(() -> request(1), bank);
   }
 }

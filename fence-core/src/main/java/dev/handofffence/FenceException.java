@@ -57,6 +57,6 @@ public class FenceException extends IllegalStateException {
   private static String message(Problem problem, @Nullable String observed) {
     Objects.requireNonNull(problem, "problem");
     String seen = observed == null ? "" : " Observed: " + observed + ".";
-    return problem.code() + " " + problem.problem() + seen + " " + problem.fix();
+    return problem.code() + " " + problem.message() + seen + " " + problem.fix();
   }
 }

@@ -27,7 +27,7 @@ public enum Problem {
       "The connection is closed, in autocommit mode, read-only, without a transaction, or has another isolation level.",
       "Pass the Configuration or Connection of an open READ COMMITTED transaction with autocommit off."),
   /** A command id or idempotency key is known with other content. */
-  COMMAND_CONFLICT(
+  IDEMPOTENCY_CONFLICT(
       "DUR102",
       "The command conflicts with an earlier one.",
       "The command id or the idempotency key was used before, with a different content.",
@@ -84,7 +84,7 @@ public enum Problem {
       "It succeeded, failed or was canceled.",
       "Do not call the provider."),
   /** There is no such Work in the scope. */
-  WORK_ABSENT(
+  WORK_NOT_FOUND(
       "DUR111",
       "The Work does not exist in this scope.",
       "The id is wrong, belongs to another scope, or the Work was removed by retention.",
@@ -96,7 +96,7 @@ public enum Problem {
       "It changed after it was read.",
       "Read it again and decide anew."),
   /** The scope was never used on this store. */
-  SCOPE_ABSENT(
+  SCOPE_NOT_FOUND(
       "DUR113",
       "The scope does not exist on this store.",
       "Nothing was ever accepted in it, or the store is another one.",
@@ -114,7 +114,7 @@ public enum Problem {
       "The state machine has no such step from here.",
       "Read the Work again and choose a command that its state allows."),
   /** The command needs evidence that it did not bring. */
-  PROOF_REQUIRED(
+  EVIDENCE_REQUIRED(
       "DUR117",
       "The command needs proof.",
       "The provider safety of the Work asks for evidence or a result that was not given.",
@@ -213,7 +213,7 @@ public enum Problem {
       "Call WorkStore.deploy(), as after every update, and check which role each data source logs in as;"
           + " if that is right, restore what was changed from the migrations or a backup."),
   /** The process that activates Work has not reported for too long. */
-  ACTIVATOR_STALE(
+  WORKER_STALLED(
       "DUR404",
       "The activator is stale.",
       "No pass has ended for longer than the health bound.",
@@ -233,7 +233,7 @@ public enum Problem {
       "The worker tries again by itself. If it goes on, look in pg_stat_activity for long"
           + " transactions and for locks on the tables of schema durable."),
   /** Executors, reconcilers or listeners of ends have not returned in time. */
-  CALLS_STUCK(
+  EXECUTORS_STUCK(
       "DUR407",
       "Calls of the application do not return.",
       "Executors or reconcilers still run although their leases have ended; each keeps its place. Or a"
@@ -245,13 +245,13 @@ public enum Problem {
   private static final String PAGE = "docs/diagnostics.md";
 
   private final String code;
-  private final String problem;
+  private final String message;
   private final String cause;
   private final String fix;
 
-  Problem(String code, String problem, String cause, String fix) {
+  Problem(String code, String message, String cause, String fix) {
     this.code = code;
-    this.problem = problem;
+    this.message = message;
     this.cause = cause;
     this.fix = fix;
   }
@@ -262,8 +262,8 @@ public enum Problem {
   }
 
   /** {@return what is wrong, in one sentence} */
-  public String problem() {
-    return problem;
+  public String message() {
+    return message;
   }
 
   /** {@return why that happens} */

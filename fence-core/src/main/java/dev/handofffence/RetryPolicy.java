@@ -9,7 +9,7 @@ import java.util.Optional;
  * Number and times of the attempts of a Work. Immutable.
  *
  * <p>The delay after the first attempt doubles with each further one, up to the longest delay. A
- * plan ({@link #at}) gives the times itself.
+ * plan ({@link #schedule}) gives the times itself.
  */
 public final class RetryPolicy {
 
@@ -22,20 +22,20 @@ public final class RetryPolicy {
   private static final Duration LAST_DELAY = Duration.ofMinutes(15);
 
   private final int maxAttempts;
-  private final Duration firstDelay;
-  private final Duration longestDelay;
+  private final Duration initialDelay;
+  private final Duration maxDelay;
   private final Optional<Duration> maxAge;
   private final List<Duration> offsets;
 
   private RetryPolicy(
       int maxAttempts,
-      Duration firstDelay,
-      Duration longestDelay,
+      Duration initialDelay,
+      Duration maxDelay,
       Optional<Duration> maxAge,
       List<Duration> offsets) {
     this.maxAttempts = maxAttempts;
-    this.firstDelay = firstDelay;
-    this.longestDelay = longestDelay;
+    this.initialDelay = initialDelay;
+    this.maxDelay = maxDelay;
     this.maxAge = maxAge;
     this.offsets = offsets;
   }
@@ -45,7 +45,7 @@ public final class RetryPolicy {
    * and so on, at most 15 minutes apart.
    */
   public static RetryPolicy during(Duration time) {
-    return attempts(MOST_ATTEMPTS).notAfter(time);
+    return maxAttempts(MOST_ATTEMPTS).maxAge(time);
   }
 
   /**
@@ -53,7 +53,7 @@ public final class RetryPolicy {
    *
    * @param most 1 to 1,000,000
    */
-  public static RetryPolicy attempts(int most) {
+  public static RetryPolicy maxAttempts(int most) {
     if (most < 1 || most > MOST_ATTEMPTS) {
       throw invalid("attempts is " + most + "; allowed are 1 to 1,000,000");
     }
@@ -66,7 +66,7 @@ public final class RetryPolicy {
    *
    * @param offsets 1 to 256, increasing; the first is zero
    */
-  public static RetryPolicy at(List<Duration> offsets) {
+  public static RetryPolicy schedule(List<Duration> offsets) {
     List<Duration> plan = List.copyOf(offsets);
     if (plan.isEmpty() || plan.size() > MOST_OFFSETS) {
       throw invalid("attempt plan with " + plan.size() + " times; allowed are 1 to 256");
@@ -92,7 +92,7 @@ public final class RetryPolicy {
    * @param first at least 1 ms
    * @param longest at least the first, at most 366 days
    */
-  public RetryPolicy delays(Duration first, Duration longest) {
+  public RetryPolicy backoff(Duration first, Duration longest) {
     if (first.compareTo(SHORTEST) < 0 || longest.compareTo(LONGEST_DELAY) > 0) {
       throw invalid(
           "retry delays are " + first + " to " + longest + "; allowed are PT0.001S to PT8784H");
@@ -109,24 +109,24 @@ public final class RetryPolicy {
    *
    * @param age 1 ms to 3,660 days; with a plan, more than its last time
    */
-  public RetryPolicy notAfter(Duration age) {
+  public RetryPolicy maxAge(Duration age) {
     checkAge(age, SHORTEST);
     if (!offsets.isEmpty() && age.compareTo(offsets.get(offsets.size() - 1)) <= 0) {
       throw invalid("the age limit " + age + " is not after the last time of the attempt plan");
     }
-    return new RetryPolicy(maxAttempts, firstDelay, longestDelay, Optional.of(age), offsets);
+    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, Optional.of(age), offsets);
   }
 
   public int maxAttempts() {
     return maxAttempts;
   }
 
-  public Duration firstDelay() {
-    return firstDelay;
+  public Duration initialDelay() {
+    return initialDelay;
   }
 
-  public Duration longestDelay() {
-    return longestDelay;
+  public Duration maxDelay() {
+    return maxDelay;
   }
 
   /** Returns how long after the first one was due an attempt may begin; empty for ever. */

@@ -12,5 +12,5 @@ public enum TransactionOutcome {
    * Nothing proves it any more: the server has forgotten it, or the permit has been settled or
    * locked by another transaction since.
    */
-  NO_LONGER_KNOWN
+  UNKNOWN
 }

@@ -20,7 +20,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * <p>If any of this fails, nothing is sent and the Work is tried again, with a code for the
    * reason.
    */
-  Handoff<Void, R> handOff(Step step);
+  Handoff<Void, R> handOff(Callback step);
 
   /**
    * Does the same for a send that needs what was read under the lock, such as the current card.
@@ -37,7 +37,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
 
   /** The application's part of a handoff: database work on {@code tx}, and nothing else. */
   @FunctionalInterface
-  interface Step {
+  interface Callback {
 
     /**
      * Reads the authority again, under a lock, and records the handoff.

@@ -35,7 +35,8 @@ public final class WorkContract<P, R> {
   private final Options options;
   private final Map<Integer, PayloadCodec<P>> older;
 
-  private record Options(RetryPolicy retry, Duration timeout, Duration lease, boolean notifyEnd) {}
+  private record Options(
+      RetryPolicy retry, Duration timeout, Duration lease, boolean notifyOnCompletion) {}
 
   private WorkContract(
       String name,
@@ -105,9 +106,9 @@ public final class WorkContract<P, R> {
   }
 
   /** Sets when failed attempts are repeated; by default for a day, 1 second to 15 minutes apart. */
-  public WorkContract<P, R> retry(RetryPolicy policy) {
+  public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
     Objects.requireNonNull(policy, "policy");
-    return with(new Options(policy, timeout(), lease(), notifiesEnd()));
+    return with(new Options(policy, timeout(), leaseDuration(), notifiesOnCompletion()));
   }
 
   /**
@@ -117,8 +118,8 @@ public final class WorkContract<P, R> {
    */
   public WorkContract<P, R> timeout(Duration attempt) {
     checkRange("timeout", attempt, Duration.ofDays(30));
-    Duration lease = lease().compareTo(attempt) > 0 ? attempt : lease();
-    return with(new Options(retry(), attempt, lease, notifiesEnd()));
+    Duration lease = leaseDuration().compareTo(attempt) > 0 ? attempt : leaseDuration();
+    return with(new Options(retryPolicy(), attempt, lease, notifiesOnCompletion()));
   }
 
   /**
@@ -127,20 +128,20 @@ public final class WorkContract<P, R> {
    *
    * @param silence 100 ms to one day, and no longer than the timeout
    */
-  public WorkContract<P, R> lease(Duration silence) {
+  public WorkContract<P, R> leaseDuration(Duration silence) {
     checkRange("lease", silence, DAY);
     if (silence.compareTo(timeout()) > 0) {
       throw invalid("lease " + silence + " is longer than the timeout, " + timeout());
     }
-    return with(new Options(retry(), timeout(), silence, notifiesEnd()));
+    return with(new Options(retryPolicy(), timeout(), silence, notifiesOnCompletion()));
   }
 
   /**
    * Tells the executor when a Work has ended, however that came about: the executor of this
-   * contract must implement {@link WorkEndListener}.
+   * contract must implement {@link WorkCompletionHandler}.
    */
-  public WorkContract<P, R> notifyEnd() {
-    return with(new Options(retry(), timeout(), lease(), true));
+  public WorkContract<P, R> notifyOnCompletion() {
+    return with(new Options(retryPolicy(), timeout(), leaseDuration(), true));
   }
 
   /**
@@ -195,7 +196,7 @@ public final class WorkContract<P, R> {
     return providerSafety;
   }
 
-  public RetryPolicy retry() {
+  public RetryPolicy retryPolicy() {
     return options.retry;
   }
 
@@ -203,12 +204,12 @@ public final class WorkContract<P, R> {
     return options.timeout;
   }
 
-  public Duration lease() {
+  public Duration leaseDuration() {
     return options.lease;
   }
 
-  public boolean notifiesEnd() {
-    return options.notifyEnd;
+  public boolean notifiesOnCompletion() {
+    return options.notifyOnCompletion;
   }
 
   public PayloadCodec<P> payloadCodec() {

@@ -3,7 +3,7 @@ package dev.handofffence;
 /**
  * Runs the attempts of one contract. One object serves all attempts, from many threads.
  *
- * <p>It may also implement {@link WorkReconciler} and {@link WorkEndListener}.
+ * <p>It may also implement {@link WorkReconciler} and {@link WorkCompletionHandler}.
  *
  * @param <P> type of the payload
  * @param <R> type of the result

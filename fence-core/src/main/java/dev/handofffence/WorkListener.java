@@ -11,33 +11,33 @@ import java.util.UUID;
 public interface WorkListener {
 
   /** Called before a request is written; may add headers, such as the trace. */
-  default <P, R> WorkRequest<P, R> accepting(WorkRequest<P, R> request) {
+  default <P, R> WorkRequest<P, R> beforeEnqueue(WorkRequest<P, R> request) {
     return request;
   }
 
   /** Called when Work was written; the transaction may still be rolled back. */
-  default void accepted(Event event) {}
+  default void onEnqueued(Event event) {}
 
   /**
    * Called on the executor's thread right before {@code execute}; it took as long as the Work has
    * waited since it was due.
    */
-  default void started(Event event) {}
+  default void onAttemptStarted(Event event) {}
 
   /**
    * Called on the executor's thread when a handoff was decided. The code is {@code prepared},
-   * {@code denied}, {@code cancelled}, {@code handoff_failed} or that of the refusal.
+   * {@code denied}, {@code canceled}, {@code handoff_failed} or that of the refusal.
    */
-  default void decided(Event event) {}
+  default void onHandoff(Event event) {}
 
   /** Called on the executor's thread right after {@code execute}; the code is that of the exit. */
-  default void exited(Event event) {}
+  default void onAttemptFinished(Event event) {}
 
   /** Called when the lease of a running attempt was lost. */
-  default void lost(Event event) {}
+  default void onLeaseLost(Event event) {}
 
   /** Called when the report of an attempt was recorded; the state says what follows. */
-  default void ended(Event event) {}
+  default void onOutcomeRecorded(Event event) {}
 
   /** Facts of an event; later versions may add some. */
   interface Event {
@@ -57,7 +57,7 @@ public interface WorkListener {
     Optional<String> code();
 
     /** Returns how long the step took that the event ends. */
-    Duration took();
+    Duration duration();
 
     java.util.Map<String, String> headers();
   }

@@ -50,24 +50,24 @@ public interface WorkQueue {
    * @throws FenceException DUR101 where there is no transaction, DUR102 when the key was used for
    *     something else, DUR107 when the scope is disabled; the transaction stays usable
    */
-  AcceptedWork accept(WorkRequest<?, ?> request);
+  EnqueueResult enqueue(WorkRequest<?, ?> request);
 
   /**
    * Accepts all of them or none, in the same way.
    *
    * @param requests up to 1,000
    */
-  List<AcceptedWork> acceptAll(List<? extends WorkRequest<?, ?>> requests);
+  List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests);
 
   /**
    * Accepts Work that belongs to no change of the application, in a transaction of its own.
    *
    * @throws FenceException DUR101 inside a transaction: its rollback would leave the Work behind
    */
-  AcceptedWork acceptNow(WorkRequest<?, ?> request);
+  EnqueueResult enqueueAndCommit(WorkRequest<?, ?> request);
 
   /** Accepts all of them or none, in the same way. */
-  List<AcceptedWork> acceptAllNow(List<? extends WorkRequest<?, ?>> requests);
+  List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests);
 
   /**
    * Finds a Work by its key, in the transaction if there is one.
@@ -89,7 +89,7 @@ public interface WorkQueue {
   interface Builder {
 
     /** Sets how handoffs and notices begin transactions; on the data source by default. */
-    Builder transactions(Transactions transactions);
+    Builder transactions(TransactionRunner transactions);
 
     /**
      * Sets {@code lock_timeout} for each transaction that {@link Handoff#thenSend} begins (protocol
@@ -122,7 +122,7 @@ public interface WorkQueue {
     Builder handoffIdleTimeout(Duration timeout);
 
     /** Pins the store; by default the one of the database. */
-    Builder store(UUID storeId);
+    Builder storeId(UUID storeId);
 
     /** Pins the epoch; by default the one that is active now. */
     Builder epoch(UUID epoch);

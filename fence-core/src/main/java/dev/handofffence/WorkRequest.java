@@ -1,6 +1,6 @@
 package dev.handofffence;
 
-import dev.handofffence.internal.identity.Identifiers;
+import dev.handofffence.internal.store.Identifiers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -20,7 +20,7 @@ import java.util.Optional;
 public final class WorkRequest<P, R> {
 
   /** Priority of a request that sets none. */
-  public static final int NORMAL_PRIORITY = 5;
+  public static final int DEFAULT_PRIORITY = 5;
 
   private static final Duration LONGEST_DELAY = Duration.ofDays(366);
   private static final Instant END_OF_DEADLINES = Instant.parse("+10000-01-01T00:00:00Z");
@@ -46,7 +46,7 @@ public final class WorkRequest<P, R> {
         Identifiers.check("key", key),
         Objects.requireNonNull(payload, "payload"),
         new Options(
-            key, Duration.ZERO, Optional.empty(), NORMAL_PRIORITY, Optional.empty(), Map.of()));
+            key, Duration.ZERO, Optional.empty(), DEFAULT_PRIORITY, Optional.empty(), Map.of()));
   }
 
   private WorkRequest(WorkContract<P, R> contract, String key, P payload, Options options) {
@@ -65,7 +65,7 @@ public final class WorkRequest<P, R> {
     if (wait.isNegative() || wait.compareTo(LONGEST_DELAY) > 0) {
       throw invalid("delay is " + wait + "; allowed are PT0S to PT8784H");
     }
-    return with(new Options(commandId(), wait, deadline(), priority(), retry(), headers()));
+    return with(new Options(commandId(), wait, deadline(), priority(), retryPolicy(), headers()));
   }
 
   /** Lets no attempt have its effect at this moment or later. */
@@ -74,7 +74,8 @@ public final class WorkRequest<P, R> {
       throw invalid("deadline is " + moment + "; allowed are the years 1970 to 9999");
     }
     return with(
-        new Options(commandId(), delay(), Optional.of(moment), priority(), retry(), headers()));
+        new Options(
+            commandId(), delay(), Optional.of(moment), priority(), retryPolicy(), headers()));
   }
 
   /**
@@ -86,11 +87,11 @@ public final class WorkRequest<P, R> {
     if (number < 0 || number > 9) {
       throw invalid("priority is " + number + "; allowed are 0 to 9");
     }
-    return with(new Options(commandId(), delay(), deadline(), number, retry(), headers()));
+    return with(new Options(commandId(), delay(), deadline(), number, retryPolicy(), headers()));
   }
 
   /** Takes the place of the contract's retry policy. */
-  public WorkRequest<P, R> retry(RetryPolicy policy) {
+  public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
     return with(
         new Options(commandId(), delay(), deadline(), priority(), Optional.of(policy), headers()));
   }
@@ -109,7 +110,7 @@ public final class WorkRequest<P, R> {
       throw invalid("headers; allowed are 20, each of up to 1,000 characters");
     }
     return with(
-        new Options(commandId(), delay(), deadline(), priority(), retry(), Map.copyOf(all)));
+        new Options(commandId(), delay(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
   }
 
   /**
@@ -123,7 +124,7 @@ public final class WorkRequest<P, R> {
             delay(),
             deadline(),
             priority(),
-            retry(),
+            retryPolicy(),
             headers()));
   }
 
@@ -156,7 +157,7 @@ public final class WorkRequest<P, R> {
   }
 
   /** Returns the retry policy of this request alone; empty when the contract's holds. */
-  public Optional<RetryPolicy> retry() {
+  public Optional<RetryPolicy> retryPolicy() {
     return options.retry;
   }
 
@@ -171,7 +172,8 @@ public final class WorkRequest<P, R> {
   }
 
   private WorkRequest<P, R> with(Options changed) {
-    if (!changed.delay.isZero() && !changed.retry.orElse(contract.retry()).offsets().isEmpty()) {
+    if (!changed.delay.isZero()
+        && !changed.retry.orElse(contract.retryPolicy()).offsets().isEmpty()) {
       throw invalid("a delay together with an attempt plan, which says when attempts are due");
     }
     return new WorkRequest<>(contract, key, payload, changed);

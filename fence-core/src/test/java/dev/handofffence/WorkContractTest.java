@@ -64,10 +64,10 @@ class WorkContractTest {
   void settingsThatFollow_keepVersionsAndUpgrades() {
     assertThat(
             UPGRADED
-                .retry(RetryPolicy.attempts(3))
+                .retryPolicy(RetryPolicy.maxAttempts(3))
                 .timeout(Duration.ofMinutes(5))
-                .lease(Duration.ofMinutes(1))
-                .notifyEnd()
+                .leaseDuration(Duration.ofMinutes(1))
+                .notifyOnCompletion()
                 .versions())
         .containsExactlyInAnyOrder(1, 2);
     assertThat(UPGRADED.version(3).versions()).containsExactlyInAnyOrder(1, 3);

@@ -6,19 +6,20 @@ import static dev.handofffence.shop.db.Tables.CUSTOMER;
 import static dev.handofffence.shop.db.Tables.ORDERS;
 
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
 
 /** Charges the card of an order, and tells the order how that ended. */
 record ChargeCard(PaymentProvider provider)
-    implements WorkExecutor<Charge, String>, WorkEndListener<Charge, String> {
+    implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED).notifyEnd();
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .notifyOnCompletion();
 
   @Override
   public WorkContract<Charge, String> contract() {
@@ -28,7 +29,7 @@ record ChargeCard(PaymentProvider provider)
   @Override
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
     return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
-        .ifDenied(failedWithoutEffect("not_authorised"))
+        .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(CardDeclined.class, e -> failedWithoutEffect("card_declined"))
         .thenSend(key -> provider.charge(key, work.payload()));
   }
@@ -44,7 +45,7 @@ record ChargeCard(PaymentProvider provider)
   }
 
   @Override
-  public void ended(DSLContext tx, Work<Charge, String> work) {
+  public void onCompletion(DSLContext tx, Work<Charge, String> work) {
     tx.update(ORDERS)
         .set(ORDERS.PAYMENT, work.state().name())
         .set(ORDERS.REFERENCE, work.result().orElse(null))

@@ -13,7 +13,7 @@ record Orders(DSLContext db, WorkQueue queue) {
     Charge charge = new Charge(UUID.randomUUID(), customer, cents);
     db.transaction(
         tx -> {
-          queue.in(tx).accept(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
+          queue.in(tx).enqueue(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
           tx.dsl()
               .insertInto(ORDERS, ORDERS.ID, ORDERS.CUSTOMER_ID, ORDERS.AMOUNT_CENTS)
               .values(charge.orderId(), customer, cents)

@@ -18,6 +18,6 @@ final class Shop {
   }
 
   static Worker start(DataSource database, PaymentProvider provider) {
-    return Worker.on(WorkQueue.of(database)).register(new ChargeCard(provider)).start();
+    return Worker.builder(WorkQueue.of(database)).register(new ChargeCard(provider)).start();
   }
 }

@@ -1,9 +1,9 @@
 package dev.handofffence.shop;
 
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
@@ -15,7 +15,7 @@ import org.jooq.DSLContext;
  * @param after runs when the provider has been called and the worker does not know it yet
  */
 record PausingExecutor(ChargeCard executor, Runnable before, Runnable after)
-    implements WorkExecutor<Charge, String>, WorkEndListener<Charge, String> {
+    implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   @Override
   public WorkContract<Charge, String> contract() {
@@ -31,7 +31,7 @@ record PausingExecutor(ChargeCard executor, Runnable before, Runnable after)
   }
 
   @Override
-  public void ended(DSLContext tx, Work<Charge, String> work) {
-    executor.ended(tx, work);
+  public void onCompletion(DSLContext tx, Work<Charge, String> work) {
+    executor.onCompletion(tx, work);
   }
 }

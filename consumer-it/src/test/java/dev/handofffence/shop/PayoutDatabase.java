@@ -5,7 +5,7 @@ import static dev.handofffence.shop.db.Tables.PAYOUT_LEDGER;
 
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.store.Logins;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
@@ -64,7 +64,7 @@ record PayoutDatabase(String name) implements AutoCloseable {
 
     DataSource owner = new PayoutDatabase(name).as(OWNER);
     Shop.deploy(owner);
-    WorkStore.of(owner).logins(Logins.of(RUNTIME, DISPATCHER, OPERATOR)).deploy();
+    WorkStore.of(owner).roles(DatabaseRoles.of(RUNTIME, DISPATCHER, OPERATOR)).deploy();
     admin.execute("GRANT SELECT, UPDATE (authorized) ON payout_authority TO payout_runtime");
     admin.execute("GRANT SELECT, INSERT ON payout_ledger TO payout_runtime");
     admin
@@ -92,7 +92,7 @@ record PayoutDatabase(String name) implements AutoCloseable {
 
   /** Runs one attempt on a real worker with the restricted roles. */
   void runOnce(WorkExecutor<Payout, String> executor) {
-    Worker.on(WorkQueue.of(as(RUNTIME)))
+    Worker.builder(WorkQueue.of(as(RUNTIME)))
         .dispatcher(as(DISPATCHER))
         .register(executor)
         .runOnce(1, Duration.ofMinutes(5));

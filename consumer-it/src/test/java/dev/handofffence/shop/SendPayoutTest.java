@@ -20,7 +20,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.shop.db.durable.Routines;
 import dev.handofffence.test.FakeProvider;
@@ -53,7 +53,7 @@ class SendPayoutTest {
 
   private final PayoutDatabase database = PayoutDatabase.create();
   private final WorkQueue queue = database.queue();
-  private final FakeProvider<String> provider = FakeProvider.answering(() -> "po_1");
+  private final FakeProvider<String> provider = FakeProvider.returning(() -> "po_1");
 
   enum Api {
     JOOQ,
@@ -62,7 +62,7 @@ class SendPayoutTest {
 
   @BeforeEach
   void enqueuePayout() {
-    queue.acceptNow(CONTRACT.request(KEY, PAYOUT));
+    queue.enqueueAndCommit(CONTRACT.request(KEY, PAYOUT));
   }
 
   @AfterEach
@@ -74,7 +74,7 @@ class SendPayoutTest {
   @EnumSource
   void prepared_commitsTheLedgerRowThenSends(Api api) {
     List<UUID> ledgerDuringSend = new ArrayList<>();
-    provider.beSlow(() -> ledgerDuringSend.addAll(database.ledger()));
+    provider.duringNextCall(() -> ledgerDuringSend.addAll(database.ledger()));
 
     database.runOnce(executor(api));
 
@@ -96,11 +96,11 @@ class SendPayoutTest {
   @EnumSource
   void refused_sendsNothing(Api api) {
     WorkOperator operator = WorkOperator.of(database.as(OPERATOR));
-    Decision audit = Decision.because("account closed").by("anna");
+    AuditInfo audit = AuditInfo.reason("account closed").actor("anna");
 
     database.runOnce(
         new InterceptedExecutor(
-            executor(api), BEFORE_FENCE, source -> operator.disable(SCOPE, audit)));
+            executor(api), BEFORE_FENCE, source -> operator.disableScope(SCOPE, audit)));
 
     assertNoHandoff();
     assertThat(job().state()).isEqualTo(WorkState.SUSPENDED);
@@ -129,7 +129,7 @@ class SendPayoutTest {
   @Test
   void secondJobForTheSamePayout_isDenied() {
     database.runOnce(executor(Api.JOOQ));
-    queue.acceptNow(CONTRACT.request("resubmitted", PAYOUT));
+    queue.enqueueAndCommit(CONTRACT.request("resubmitted", PAYOUT));
 
     database.runOnce(executor(Api.JOOQ));
 

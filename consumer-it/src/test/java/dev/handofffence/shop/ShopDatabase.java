@@ -78,7 +78,7 @@ final class ShopDatabase implements AutoCloseable {
 
   /** Lets a worker run what is due, tell of ends, and stop. */
   void runOnce(PaymentProvider provider) {
-    Worker.on(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
+    Worker.builder(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
   }
 
   /**

@@ -29,7 +29,7 @@ class SmallPoolTest {
           };
 
       Worker.Builder worker =
-          Worker.on(WorkQueue.of(pool))
+          Worker.builder(WorkQueue.of(pool))
               .register(
                   new PausingExecutor(new ChargeCard(provider), pool::watchThisThread, () -> {}))
               .concurrency(8);

@@ -27,8 +27,8 @@ class TenantsTest {
   @Test
   void sameKey_isAPaymentForEachTenant() {
     Bank bank = new Bank(shop.db);
-    books.acceptNow(ChargeCard.CONTRACT.request("order-1", charge));
-    toys.acceptNow(ChargeCard.CONTRACT.request("order-1", charge));
+    books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
+    toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
 
     shop.runOnce(bank);
 
@@ -37,7 +37,7 @@ class TenantsTest {
 
   @Test
   void work_isFoundByItsOwnTenantAlone() {
-    books.acceptNow(ChargeCard.CONTRACT.request("order-1", charge));
+    books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
 
     assertThat(books.find(ChargeCard.CONTRACT, "order-1")).isPresent();
     assertThat(toys.find(ChargeCard.CONTRACT, "order-1")).isEmpty();
@@ -45,8 +45,8 @@ class TenantsTest {
 
   @Test
   void publishedView_showsTheNamedTenantAlone() {
-    books.acceptNow(ChargeCard.CONTRACT.request("order-1", charge));
-    toys.acceptNow(ChargeCard.CONTRACT.request("order-2", charge));
+    books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
+    toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-2", charge));
 
     assertThat(shop.db.fetchValues(WORK_STATUS.KEY)).as("no tenant is named").isEmpty();
     assertThat(keysOf("books")).containsExactly("order-1");

@@ -1,6 +1,6 @@
 package dev.handofffence.shop;
 
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
@@ -144,7 +144,7 @@ final class WorkerProcess implements AutoCloseable {
           reach(Point.CHARGED, stop);
           return reference;
         };
-    Worker.on(WorkQueue.builder(login).transactions(new Stopping(db, stop)).build())
+    Worker.builder(WorkQueue.builder(login).transactions(new Stopping(db, stop)).build())
         .register(
             new PausingExecutor(
                 new ChargeCard(provider),
@@ -166,7 +166,7 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /** The first transaction is the handoff; in the second the order is told. */
-  private static final class Stopping implements Transactions {
+  private static final class Stopping implements TransactionRunner {
 
     private final DSLContext db;
     private final Point stop;
@@ -178,7 +178,7 @@ final class WorkerProcess implements AutoCloseable {
     }
 
     @Override
-    public <T> T inNew(TransactionalCallable<T> body) {
+    public <T> T inNewTransaction(TransactionalCallable<T> body) {
       return db.transactionResult(
           tx -> {
             T result = body.run(tx);

@@ -4,7 +4,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.console.ConsoleServer;
 import dev.handofffence.console.ConsoleUser;
-import dev.handofffence.console.ConsoleUser.Right;
+import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.console.FenceConsole;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -64,12 +64,12 @@ final class ConsoleCommand extends StoreCommand {
   }
 
   private ConsoleServer serve(HikariDataSource connections, String path) throws IOException {
-    Set<Right> rights = EnumSet.noneOf(Right.class);
+    Set<Permission> rights = EnumSet.noneOf(Permission.class);
     if (!isReadOnly) {
-      rights.add(Right.DECIDE);
+      rights.add(Permission.OPERATE);
     }
     if (hasPayloads) {
-      rights.add(Right.READ_PAYLOADS);
+      rights.add(Permission.READ_PAYLOADS);
     }
     ConsoleUser user =
         new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, rights);

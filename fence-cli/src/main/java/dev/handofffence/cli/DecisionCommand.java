@@ -1,7 +1,7 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.operator.Decided;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
@@ -14,8 +14,8 @@ abstract class DecisionCommand extends StoreCommand {
 
   private static final long REPORT_EVERY = Duration.ofSeconds(1).toNanos();
 
-  @Mixin private Which which;
-  @Mixin private Why why;
+  @Mixin private FilterOptions which;
+  @Mixin private AuditOptions why;
 
   @Option(names = "--all", description = "About everything; needed where nothing else selects.")
   private boolean isAboutAll;
@@ -25,7 +25,7 @@ abstract class DecisionCommand extends StoreCommand {
 
   private long reportedAt = System.nanoTime();
 
-  abstract Decided decide(WorkOperator operator, WorkFilter filter, Decision decision);
+  abstract CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision);
 
   @Override
   public final Integer call() {
@@ -33,17 +33,17 @@ abstract class DecisionCommand extends StoreCommand {
       err().println("Which Work? Give its key, a condition such as --state, or --all.");
       return Exit.WRONG_USE;
     }
-    WorkOperator operator = operator().progress(this::report);
+    WorkOperator operator = operator().onProgress(this::report);
     WorkFilter filter = which.filter(operator);
     if (which.isKeyOfSeveral(operator, filter)) {
       err().println("Several tenants have Work with this key. Say --tenant, or give its id.");
       return Exit.WRONG_USE;
     }
-    Decided decided = decide(isDryRun ? operator.dryRun() : operator, filter, why.decision());
-    return Answers.decided(this, decided, isDryRun);
+    CommandResult decided = decide(isDryRun ? operator.dryRun() : operator, filter, why.decision());
+    return Output.decided(this, decided, isDryRun);
   }
 
-  private void report(Decided soFar) {
+  private void report(CommandResult soFar) {
     if (System.nanoTime() - reportedAt > REPORT_EVERY) {
       reportedAt = System.nanoTime();
       err().printf("%,d so far%n", soFar.changed());

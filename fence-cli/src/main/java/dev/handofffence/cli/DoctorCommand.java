@@ -30,14 +30,14 @@ final class DoctorCommand extends StoreCommand {
     List<Finding> findings = WorkStore.of(login.dataSource()).diagnose(longestTransaction);
     if (asJson) {
       Rows rows = Rows.of("what", "fix");
-      findings.forEach(finding -> rows.add(finding.what(), finding.fix()));
+      findings.forEach(finding -> rows.add(finding.message(), finding.fix()));
       rows.print(out(), true);
     } else if (findings.isEmpty()) {
       out().println("Nothing is wrong.");
     } else {
       findings.forEach(
           finding -> {
-            out().println("- " + finding.what());
+            out().println("- " + finding.message());
             out().println("  " + finding.fix());
           });
     }

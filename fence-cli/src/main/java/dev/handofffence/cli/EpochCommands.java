@@ -46,7 +46,7 @@ final class EpochCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Rotate extends StoreCommand {
 
-    @Mixin private Why why;
+    @Mixin private AuditOptions why;
 
     @Override
     public Integer call() throws SQLException {
@@ -70,7 +70,7 @@ final class EpochCommands {
     @ArgGroup(multiplicity = "1")
     private Past past;
 
-    @Mixin private Why why;
+    @Mixin private AuditOptions why;
 
     @Option(names = "--dry-run", description = "Only says what would be done.")
     private boolean isDryRun;
@@ -93,7 +93,7 @@ final class EpochCommands {
     @Override
     public Integer call() {
       var operator = isDryRun ? operator().dryRun() : operator();
-      return Answers.decided(
+      return Output.decided(
           this, operator.release(WorkFilter.all(), past.isRestored, why.decision()), isDryRun);
     }
   }

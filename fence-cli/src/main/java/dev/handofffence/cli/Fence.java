@@ -29,7 +29,7 @@ import picocli.CommandLine.ScopeType;
       EpochCommands.class,
       WorkCommands.class,
       StatsCommand.class,
-      TenantCommands.class,
+      ScopeCommands.class,
       WorkerCommands.class,
       RetentionCommand.class,
       ConsoleCommand.class,
@@ -98,8 +98,8 @@ public final class Fence {
         new IFactory() {
           @Override
           public <K> K create(Class<K> type) throws Exception {
-            return type == Login.class
-                ? type.cast(new Login(environment))
+            return type == ConnectionOptions.class
+                ? type.cast(new ConnectionOptions(environment))
                 : CommandLine.defaultFactory().create(type);
           }
         };

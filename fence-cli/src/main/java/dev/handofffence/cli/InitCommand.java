@@ -1,6 +1,6 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.store.Logins;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -78,14 +78,14 @@ final class InitCommand extends StoreCommand {
     String owner = prepareOwner(roles, runtime);
     create(roles, runtime, "spring.datasource");
     roles.boundSessions(runtime);
-    Logins logins =
-        Logins.of(
+    DatabaseRoles logins =
+        DatabaseRoles.of(
                 runtime,
                 create(roles, prefix + "_dispatcher", "fence.dispatcher"),
                 create(roles, prefix + "_operator", "fence.operator"))
             .retention(create(roles, prefix + "_retention", "fence.retention"))
             .viewer(create(roles, prefix + "_viewer", "fence.viewer"));
-    WorkStore.of(login.actingAs(owner)).logins(logins).deploy();
+    WorkStore.of(login.actingAs(owner)).roles(logins).deploy();
   }
 
   /** Granting to new roles would revoke the privileges of those that are in use. */

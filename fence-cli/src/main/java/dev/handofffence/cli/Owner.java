@@ -9,7 +9,7 @@ final class Owner {
 
   private Owner() {}
 
-  static DataSource of(Login login) throws SQLException {
+  static DataSource of(ConnectionOptions login) throws SQLException {
     Optional<String> owner = RolesSql.schemaOwner(login.dataSource());
     if (owner.isPresent() && !RolesSql.mayActAs(login.dataSource(), owner.get())) {
       throw new IllegalStateException(

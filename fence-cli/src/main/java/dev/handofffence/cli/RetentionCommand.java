@@ -49,14 +49,14 @@ final class RetentionCommand extends StoreCommand {
     Optional<RetentionPosition> at = Optional.of(RetentionPosition.START);
     while (at.isPresent()) {
       RetentionResult pass = retention.run(policy, at.get(), ROWS_OF_A_PASS);
-      works += pass.removedWorks();
-      identities += pass.removedIdentities();
+      works += pass.removedWork();
+      identities += pass.removedKeys();
       at = pass.next();
       if (at.isPresent()) {
         err().printf("%,d removed so far%n", works);
       }
     }
-    Rows.of("removedWorks", "removedKeys").add(works, identities).printOne(out(), asJson);
+    Rows.of("removedWork", "removedKeys").add(works, identities).printOne(out(), asJson);
     return Exit.DONE;
   }
 }

@@ -26,7 +26,7 @@ final class StatusCommand extends StoreCommand {
                 .filter(worker -> worker.stoppedAt().isEmpty())
                 .filter(worker -> worker.sinceHeartbeat().compareTo(LOST) < 0)
                 .count(),
-            operator().tenants().size(),
+            operator().scopes().size(),
             count("READY"),
             count("SUSPENDED"),
             count("FAILED"))

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 abstract class StoreCommand implements Callable<Integer> {
 
-  @Mixin Login login;
+  @Mixin ConnectionOptions login;
 
   @Option(names = "--json", description = "Answer in JSON.")
   boolean asJson;
@@ -34,7 +34,7 @@ abstract class StoreCommand implements Callable<Integer> {
   }
 
   /** Returns what the shell is told about a search; tells people when it has found nothing. */
-  final int found(boolean hasFound, Which which) {
+  final int found(boolean hasFound, FilterOptions which) {
     if (!hasFound) {
       err().println(which.nothing());
     }

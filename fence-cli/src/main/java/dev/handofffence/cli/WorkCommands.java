@@ -1,8 +1,8 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.operator.Decided;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -35,7 +35,7 @@ final class WorkCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class ListWorks extends StoreCommand {
 
-    @Mixin private Which which;
+    @Mixin private FilterOptions which;
 
     @Option(
         names = "--limit",
@@ -47,7 +47,7 @@ final class WorkCommands {
     @Override
     public Integer call() {
       WorkOperator operator = operator();
-      Rows works = Answers.works(operator.list(which.filter(operator), limit));
+      Rows works = Output.works(operator.list(which.filter(operator), limit));
       works.print(out(), asJson);
       return found(!works.isEmpty(), which);
     }
@@ -63,7 +63,7 @@ final class WorkCommands {
 
     private static final int MOST = 10;
 
-    @Mixin private Which which;
+    @Mixin private FilterOptions which;
 
     @Override
     public Integer call() {
@@ -94,7 +94,7 @@ final class WorkCommands {
               "revision",
               "next",
               "history");
-      Rows history = Answers.history(details);
+      Rows history = Output.history(details);
       facts.add(
           work.key(),
           work.workId(),
@@ -102,14 +102,14 @@ final class WorkCommands {
           work.contractName() + "/" + work.contractVersion(),
           work.providerSafety(),
           work.state(),
-          Answers.reason(work).isEmpty() ? null : Answers.reason(work),
+          Output.reason(work).isEmpty() ? null : Output.reason(work),
           work.attempt(),
-          work.acceptedAt(),
+          work.enqueuedAt(),
           work.dueAt(),
           work.deadline(),
           work.cancelRequestedAt(),
           work.revision(),
-          Answers.next(work),
+          Output.next(work),
           asJson ? history : null);
       facts.printOne(out(), asJson);
       if (!asJson) {
@@ -131,8 +131,8 @@ final class WorkCommands {
   static final class Retry extends DecisionCommand {
 
     @Override
-    Decided decide(WorkOperator operator, WorkFilter filter, Decision decision) {
-      return operator.runNow(filter, decision);
+    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
+      return operator.retry(filter, decision);
     }
   }
 
@@ -143,7 +143,7 @@ final class WorkCommands {
   static final class Cancel extends DecisionCommand {
 
     @Override
-    Decided decide(WorkOperator operator, WorkFilter filter, Decision decision) {
+    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
       return operator.cancel(filter, decision);
     }
   }
@@ -178,7 +178,7 @@ final class WorkCommands {
     }
 
     @Override
-    Decided decide(WorkOperator operator, WorkFilter filter, Decision decision) {
+    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
       return operator.resolve(
           filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), decision);
     }

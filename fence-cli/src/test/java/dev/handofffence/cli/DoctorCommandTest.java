@@ -131,7 +131,7 @@ class DoctorCommandTest {
     var contract =
         WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
-        .acceptNow(contract.request("mail-1", "a note"));
+        .enqueueAndCommit(contract.request("mail-1", "a note"));
     assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit()).isEqualTo(Exit.DONE);
 
     assertThat(findings())

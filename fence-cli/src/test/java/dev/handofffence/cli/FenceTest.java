@@ -59,15 +59,15 @@ class FenceTest {
 
   private static void run(String key, String payload) {
     WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
-    queue.acceptNow(CHARGE.request(key, payload));
-    Worker.on(queue).register(new Charge()).runOnce(10, Duration.ofMinutes(5));
+    queue.enqueueAndCommit(CHARGE.request(key, payload));
+    Worker.builder(queue).register(new Charge()).runOnce(10, Duration.ofMinutes(5));
   }
 
   @Test
   void keyOfTwoTenants_isNotEnoughToDecide() {
     WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
-    queue.scope("acme").acceptNow(CHARGE.request("order-9", "a note"));
-    queue.scope("globex").acceptNow(CHARGE.request("order-9", "a note"));
+    queue.scope("acme").enqueueAndCommit(CHARGE.request("order-9", "a note"));
+    queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
     assertThat(SHELL.fence("works", "cancel", "order-9", "--reason", "a mistake").exit())
         .isEqualTo(Exit.WRONG_USE);

@@ -2,8 +2,8 @@ package dev.handofffence.console;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.operator.Decided;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -49,10 +49,10 @@ enum Action {
    *
    * @param result of the effect; null when it is not known
    */
-  Decided carryOut(
-      WorkOperator operator, WorkFilter which, @Nullable String result, Decision decision) {
+  CommandResult carryOut(
+      WorkOperator operator, WorkFilter which, @Nullable String result, AuditInfo decision) {
     return switch (this) {
-      case RUN_NOW -> operator.runNow(which, decision);
+      case RUN_NOW -> operator.retry(which, decision);
       case APPLIED -> operator.resolve(which, Evidence.applied(result), decision);
       case NOT_APPLIED -> operator.resolve(which, Evidence.notApplied(), decision);
       case CANCEL -> operator.cancel(which, decision);
@@ -71,7 +71,7 @@ enum Action {
                   : "The Work is tried again if its contract allows another attempt; otherwise it"
                       + " fails.");
       case CANCEL ->
-          work.isInDoubt() || work.leaseExpiresAt().isPresent()
+          work.ambiguous() || work.leaseExpiresAt().isPresent()
               ? "The request is recorded. The Work ends as soon as it is known whether the effect"
                   + " happened."
               : "The Work ends now, and the application is told. Nothing is sent.";
@@ -79,7 +79,7 @@ enum Action {
   }
 
   private static String repetition(WorkView work) {
-    if (!work.isInDoubt()) {
+    if (!work.ambiguous()) {
       return "No earlier call has had an effect.";
     }
     return switch (work.providerSafety()) {

@@ -9,7 +9,7 @@ import java.util.Set;
  * @param name recorded with each decision, 1 to 200 characters
  * @param rights beyond seeing the pages
  */
-public record ConsoleUser(String name, Set<Right> rights) {
+public record ConsoleUser(String name, Set<Permission> rights) {
 
   /** Copies the rights. */
   public ConsoleUser {
@@ -22,14 +22,14 @@ public record ConsoleUser(String name, Set<Right> rights) {
   }
 
   /** Rights of a person beyond seeing the pages. */
-  public enum Right {
+  public enum Permission {
     /** Decide about Work, and drain workers. */
-    DECIDE,
+    OPERATE,
     /** Read payloads, results and headers. */
     READ_PAYLOADS
   }
 
-  boolean may(Right right) {
+  boolean may(Permission right) {
     return rights.contains(right);
   }
 }

@@ -19,9 +19,9 @@ final class ContractsPage {
           WorkState.FAILED,
           WorkState.CANCELED);
 
-  private final Desk desk;
+  private final PageContext desk;
 
-  ContractsPage(Desk desk) {
+  ContractsPage(PageContext desk) {
     this.desk = desk;
   }
 
@@ -34,7 +34,7 @@ final class ContractsPage {
           "/contracts", "Contracts", Layout.notice("plain", "No contract has any open Work."));
     }
     List<String> columns = new ArrayList<>(List.of("Contract"));
-    STATES.forEach(state -> columns.add(Words.capitalized(state)));
+    STATES.forEach(state -> columns.add(Labels.capitalized(state)));
     columns.add("Last codes");
     List<List<Object>> rows = new ArrayList<>();
     contracts.forEach((name, counts) -> rows.add(row(name, counts)));
@@ -56,7 +56,7 @@ final class ContractsPage {
                   "<a href=\"{}?{}\">{}</a>",
                   desk.path("/works"),
                   Selection.of(contract, state, "").query(),
-                  Words.count(number)));
+                  Labels.count(number)));
     }
     cells.add(
         Html.of(

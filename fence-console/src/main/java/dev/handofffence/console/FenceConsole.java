@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.console.ConsoleUser.Right;
+import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import java.io.IOException;
@@ -92,13 +92,13 @@ public final class FenceConsole {
   }
 
   private ConsoleResponse get(ConsoleRequest request) {
-    Desk desk = desk(request);
+    PageContext desk = desk(request);
     String path = request.path();
     if (path.startsWith(WorkPage.PATH)) {
       return new WorkPage(desk).show();
     }
     return switch (path) {
-      case "", "/" -> new NeedsYouPage(desk).show();
+      case "", "/" -> new NeedsAttentionPage(desk).show();
       case "/works" -> new SearchPage(desk).show();
       case "/contracts" -> new ContractsPage(desk).show();
       case "/workers" -> new WorkersPage(desk).show();
@@ -112,25 +112,25 @@ public final class FenceConsole {
   private ConsoleResponse post(ConsoleRequest request) {
     if (isFromAnotherSite(request)) {
       return Messages.of(request, 403, "This form was sent by another site.");
-    } else if (!request.user().may(Right.DECIDE)) {
+    } else if (!request.user().may(Permission.OPERATE)) {
       return Messages.of(request, 403, "You may look, and not decide.");
     }
-    Desk desk = desk(request);
+    PageContext desk = desk(request);
     String path = request.path();
     if (path.startsWith(WorkPage.PATH)) {
       return new WorkPage(desk).decide();
     }
     return switch (path) {
-      case "/works" -> new ManyPage(desk).decide();
+      case "/works" -> new BulkActionPage(desk).decide();
       case "/workers" -> new WorkersPage(desk).decide();
       case "/store" -> new StorePage(desk).release();
       default -> Messages.of(request, 404, "There is no such page.");
     };
   }
 
-  private Desk desk(ConsoleRequest request) {
-    DataSource login = request.user().may(Right.DECIDE) ? operator : viewer;
-    return new Desk(request, WorkOperator.of(login), WorkStore.of(login), tokens);
+  private PageContext desk(ConsoleRequest request) {
+    DataSource login = request.user().may(Permission.OPERATE) ? operator : viewer;
+    return new PageContext(request, WorkOperator.of(login), WorkStore.of(login), tokens);
   }
 
   /** Browsers say where a form was; the token is the second lock. */

@@ -23,8 +23,8 @@ final class Messages {
   static int status(Problem problem) {
     return switch (problem) {
       case INVALID_REQUEST -> 400;
-      case COMMAND_CONFLICT, REVISION_CONFLICT, COMMAND_IN_PROGRESS -> 409;
-      case WORK_ABSENT, SCOPE_ABSENT -> 404;
+      case IDEMPOTENCY_CONFLICT, REVISION_CONFLICT, COMMAND_IN_PROGRESS -> 409;
+      case WORK_NOT_FOUND, SCOPE_NOT_FOUND -> 404;
       default -> 503;
     };
   }

@@ -20,11 +20,11 @@ final class SearchPage {
   private static final List<String> COLUMNS =
       List.of("Key", "Tenant", "Contract", "State", "Why", "Attempt", "Changed");
 
-  private final Desk desk;
+  private final PageContext desk;
   private final Selection selection;
   private final int limit;
 
-  SearchPage(Desk desk) {
+  SearchPage(PageContext desk) {
     this.desk = desk;
     this.selection = Selection.of(desk.request());
     this.limit = desk.request().parameter(MORE).isPresent() ? MOST : FIRST;
@@ -67,7 +67,7 @@ final class SearchPage {
         selection.get(Selection.KEY),
         selection.get(Selection.TENANT),
         selection.get(Selection.CONTRACT),
-        options(Selection.STATE, "any", Arrays.stream(WorkState.values()).map(Words::lower)),
+        options(Selection.STATE, "any", Arrays.stream(WorkState.values()).map(Labels::lower)),
         selection.get(Selection.CODE),
         options(Selection.SINCE, "at any time", Selection.TIMES.keySet().stream()));
   }
@@ -95,12 +95,12 @@ final class SearchPage {
         number(found.size()),
         mayDecide ? Html.of(". <a href=\"#decide\">Decide about all that match</a>") : ".",
         Layout.table("Work", COLUMNS, found.stream().map(this::row).toList()),
-        mayDecide ? new ManyPage(desk).form() : Html.NOTHING);
+        mayDecide ? new BulkActionPage(desk).form() : Html.NOTHING);
   }
 
   private Html number(int found) {
     if (found < limit) {
-      return Html.of("{}", Words.count(found, "Work matches", "Works match"));
+      return Html.of("{}", Labels.count(found, "Work matches", "Works match"));
     } else if (limit == MOST) {
       return Html.of("The last {} that match", MOST);
     }
@@ -113,12 +113,16 @@ final class SearchPage {
         Html.of(
             "<a href=\"{}\">{}</a>",
             desk.path(WorkPage.PATH + work.workId()),
-            Words.shortened(work.key())),
+            Labels.shortened(work.key())),
         work.scope(),
         work.contractName(),
-        Words.state(work.state()),
-        work.suspendReason().map(Words::lower).or(work::code).map(Words::why).orElse(Html.NOTHING),
-        Words.attempts(work),
-        Words.moment(work.changedAt()));
+        Labels.state(work.state()),
+        work.suspendReason()
+            .map(Labels::lower)
+            .or(work::code)
+            .map(Labels::why)
+            .orElse(Html.NOTHING),
+        Labels.attempts(work),
+        Labels.moment(work.changedAt()));
   }
 }

@@ -59,7 +59,7 @@ record Selection(Map<String, String> fields) {
   static Selection of(String contract, WorkState state, String code) {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put(CONTRACT, contract);
-    fields.put(STATE, Words.lower(state));
+    fields.put(STATE, Labels.lower(state));
     if (!code.isEmpty()) {
       fields.put(CODE, code);
     }
@@ -107,12 +107,13 @@ record Selection(Map<String, String> fields) {
       String value = field.getValue();
       filter =
           switch (field.getKey()) {
-            case TENANT -> filter.scope(value);
+            case TENANT -> filter.withScope(value);
             case STATE -> filter.withState(state(value));
-            case CONTRACT -> filter.contract(value);
-            case CODE -> filter.code(value);
+            case CONTRACT -> filter.withContract(value);
+            case CODE -> filter.withCode(value);
             case SINCE ->
-                filter.since(Instant.now().minus(TIMES.getOrDefault(value, Duration.ofDays(1))));
+                filter.changedSince(
+                    Instant.now().minus(TIMES.getOrDefault(value, Duration.ofDays(1))));
             default -> byKeyOrId(operator, filter, value);
           };
     }
@@ -131,7 +132,7 @@ record Selection(Map<String, String> fields) {
   private static WorkFilter byKeyOrId(WorkOperator operator, WorkFilter filter, String value) {
     try {
       UUID id = UUID.fromString(value);
-      if (!operator.list(WorkFilter.id(id), 1).isEmpty()) {
+      if (!operator.list(WorkFilter.byId(id), 1).isEmpty()) {
         return filter.withId(id);
       }
     } catch (IllegalArgumentException e) {

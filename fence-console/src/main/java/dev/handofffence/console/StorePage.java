@@ -1,6 +1,6 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.Decided;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.store.WorkStore.Finding;
@@ -15,9 +15,9 @@ final class StorePage {
   private static final Duration OLD_TRANSACTION = Duration.ofMinutes(1);
   private static final String RELEASE = "release";
 
-  private final Desk desk;
+  private final PageContext desk;
 
-  StorePage(Desk desk) {
+  StorePage(PageContext desk) {
     this.desk = desk;
   }
 
@@ -56,7 +56,7 @@ final class StorePage {
   }
 
   private static Html finding(Finding finding) {
-    return Html.of("<li>{}<br><code>{}</code></li>\n", finding.what(), finding.fix());
+    return Html.of("<li>{}<br><code>{}</code></li>\n", finding.message(), finding.fix());
   }
 
   private Html release(long waiting) {
@@ -79,7 +79,7 @@ final class StorePage {
             : Html.NOTHING;
     return Html.of(
         "<section><h2>Work that waits since the last change of the epoch</h2><p>{}.</p>{}</section>",
-        Words.count(waiting, "Work", "Works"),
+        Labels.count(waiting, "Work", "Works"),
         form);
   }
 
@@ -89,13 +89,13 @@ final class StorePage {
     if (restored.isEmpty() || !desk.tokens().isOurs(request, RELEASE)) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
-    Decided decided =
+    CommandResult decided =
         desk.operator().release(WorkFilter.all(), !restored.get().equals("no"), desk.decision());
     return show(
         Html.of(
             "{}{}",
             Layout.notice(
-                "good", Words.count(decided.changed(), "Work released", "Works released")),
-            ManyPage.refused(decided)));
+                "good", Labels.count(decided.changed(), "Work released", "Works released")),
+            BulkActionPage.refused(decided)));
   }
 }

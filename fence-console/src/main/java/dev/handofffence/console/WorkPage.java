@@ -1,9 +1,9 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
-import dev.handofffence.console.ConsoleUser.Right;
-import dev.handofffence.operator.Decided;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.console.ConsoleUser.Permission;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
@@ -31,9 +31,9 @@ final class WorkPage {
   private static final Set<Problem> NEVER =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL);
 
-  private final Desk desk;
+  private final PageContext desk;
 
-  WorkPage(Desk desk) {
+  WorkPage(PageContext desk) {
     this.desk = desk;
   }
 
@@ -48,7 +48,7 @@ final class WorkPage {
   private Optional<WorkDetails> find() {
     try {
       UUID id = UUID.fromString(desk.request().path().substring(PATH.length()));
-      return desk.operator().list(WorkFilter.id(id), 1).stream()
+      return desk.operator().list(WorkFilter.byId(id), 1).stream()
           .findAny()
           .map(desk.operator()::details);
     } catch (IllegalArgumentException e) {
@@ -72,8 +72,8 @@ final class WorkPage {
             {}</div>
             """,
             notice,
-            Words.state(work.state()),
-            Words.situation(work),
+            Labels.state(work.state()),
+            Labels.situation(work),
             timeline(found.get()),
             choices(work),
             facts(work),
@@ -88,8 +88,8 @@ final class WorkPage {
           Html.of(
               "<li class=\"{}\">{}<strong>{}</strong>{}</li>\n",
               entry.event(),
-              Words.moment(entry.recordedAt()),
-              Words.event(entry.event()),
+              Labels.moment(entry.recordedAt()),
+              Labels.event(entry.event()),
               why(entry)));
     }
     return Html.of("<ol class=\"timeline\">\n{}</ol>", entries);
@@ -100,7 +100,7 @@ final class WorkPage {
     return entry
         .actor()
         .map(actor -> Html.of("{}: {}", actor, entry.reason().orElse("")))
-        .or(() -> entry.reason().or(entry::code).map(Words::why))
+        .or(() -> entry.reason().or(entry::code).map(Labels::why))
         .map(why -> Html.of("<span class=\"why\">{}</span>", why))
         .orElse(Html.NOTHING);
   }
@@ -169,10 +169,10 @@ final class WorkPage {
 
   /** Asks the store, whose rules decide. */
   private Optional<Problem> objection(Action action, WorkView work) {
-    WorkFilter one = WorkFilter.id(work.workId()).scope(work.scope());
+    WorkFilter one = WorkFilter.byId(work.workId()).withScope(work.scope());
     String result = work.resultFormat().equals("none") ? null : "0"; // fits texts and JSON
-    Decided decided =
-        action.carryOut(desk.operator().dryRun(), one, result, Decision.because("-").by("-"));
+    CommandResult decided =
+        action.carryOut(desk.operator().dryRun(), one, result, AuditInfo.reason("-").actor("-"));
     return decided.refused().keySet().stream().findAny();
   }
 
@@ -198,8 +198,9 @@ final class WorkPage {
 
   private static String reason(Problem problem) {
     return switch (problem) {
-      case PROOF_REQUIRED -> "Not now: first say whether the effect of the earlier call happened.";
-      default -> "Not now: " + problem.problem();
+      case EVIDENCE_REQUIRED ->
+          "Not now: first say whether the effect of the earlier call happened.";
+      default -> "Not now: " + problem.message();
     };
   }
 
@@ -216,12 +217,12 @@ final class WorkPage {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
     WorkOperator operator = desk.operator();
-    Decided decided =
+    CommandResult decided =
         action
             .get()
             .carryOut(
                 operator,
-                WorkFilter.id(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
+                WorkFilter.byId(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
                 request.parameter("result").orElse(null),
                 desk.decision());
     if (decided.changed() == 1) {
@@ -231,7 +232,7 @@ final class WorkPage {
   }
 
   private static String refusal(Action action, Map<Problem, Long> refused) {
-    if (action == Action.APPLIED && refused.containsKey(Problem.PROOF_REQUIRED)) {
+    if (action == Action.APPLIED && refused.containsKey(Problem.EVIDENCE_REQUIRED)) {
       return "Nothing was done: say what the provider answered, in the form in which the contract stores results.";
     }
     if (refused.containsKey(Problem.REVISION_CONFLICT)
@@ -240,7 +241,7 @@ final class WorkPage {
     }
     return refused.keySet().stream()
         .findAny()
-        .map(problem -> "Nothing was done. " + problem.problem() + " " + problem.fix())
+        .map(problem -> "Nothing was done. " + problem.message() + " " + problem.fix())
         .orElse("Nothing was done: there is no such Work any more.");
   }
 
@@ -250,12 +251,12 @@ final class WorkPage {
     add(facts, "Tenant", work.scope());
     add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
     add(facts, "Id, and the provider's key", work.workId());
-    add(facts, "Attempts", Words.attempts(work));
-    add(facts, "Repeating it", Words.safety(work.providerSafety()));
-    work.dueAt().ifPresent(due -> add(facts, "Next attempt", Words.moment(due)));
-    work.deadline().ifPresent(deadline -> add(facts, "Deadline", Words.moment(deadline)));
+    add(facts, "Attempts", Labels.attempts(work));
+    add(facts, "Repeating it", Labels.safety(work.providerSafety()));
+    work.dueAt().ifPresent(due -> add(facts, "Next attempt", Labels.moment(due)));
+    work.deadline().ifPresent(deadline -> add(facts, "Deadline", Labels.moment(deadline)));
     work.cancelRequestedAt()
-        .ifPresent(asked -> add(facts, "Cancellation requested", Words.moment(asked)));
+        .ifPresent(asked -> add(facts, "Cancellation requested", Labels.moment(asked)));
     add(facts, "Revision", work.revision());
     return Html.of("<dl>{}</dl>", facts);
   }
@@ -265,7 +266,7 @@ final class WorkPage {
   }
 
   private Html content(WorkView work) {
-    if (!desk.request().user().may(Right.READ_PAYLOADS)) {
+    if (!desk.request().user().may(Permission.READ_PAYLOADS)) {
       return Html.NOTHING;
     }
     Optional<WorkContent> found = desk.operator().content(work);
@@ -291,7 +292,7 @@ final class WorkPage {
     byte[] first = Arrays.copyOf(bytes, Math.min(bytes.length, MOST_BYTES_IN_HEX));
     return Html.of(
         "<p>{} of the format {}</p><pre>{}</pre>",
-        Words.count(bytes.length, "byte", "bytes"),
+        Labels.count(bytes.length, "byte", "bytes"),
         format,
         HexFormat.of().formatHex(first));
   }

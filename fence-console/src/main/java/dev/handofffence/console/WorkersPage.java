@@ -16,9 +16,9 @@ final class WorkersPage {
   private static final String WORKER = "worker";
   private static final String DRAIN = "drain";
 
-  private final Desk desk;
+  private final PageContext desk;
 
-  WorkersPage(Desk desk) {
+  WorkersPage(PageContext desk) {
     this.desk = desk;
   }
 
@@ -28,7 +28,7 @@ final class WorkersPage {
 
   static Html pill(WorkerView worker) {
     String state = state(worker);
-    return Words.pill(state, state);
+    return Labels.pill(state, state);
   }
 
   private static String state(WorkerView worker) {
@@ -78,8 +78,8 @@ final class WorkersPage {
             List.of(
                 worker.displayName(),
                 pill(worker),
-                Words.moment(worker.startedAt()),
-                Words.length(worker.sinceHeartbeat()) + " ago"));
+                Labels.moment(worker.startedAt()),
+                Labels.length(worker.sinceHeartbeat()) + " ago"));
     if (desk.mayDecide()) {
       cells.add(worker.stoppedAt().isPresent() ? Html.NOTHING : form(worker));
     }

@@ -33,18 +33,18 @@ final class BusyShop {
     return WorkContract.of(name, String.class, String.class, safety);
   }
 
-  static void open(ConsoleScene scene) {
+  static void open(ConsoleFixture scene) {
     run(scene, SHIPMENT, "acme", "order-4690", ambiguous("connection_reset"));
     run(scene, INVOICE, "acme", LONG_KEY, failedWithoutEffect("address_is_not_deliverable"));
-    scene.queue().scope("acme").acceptNow(SHIPMENT.request("order-4713", "2 parcels"));
+    scene.queue().scope("acme").enqueueAndCommit(SHIPMENT.request("order-4713", "2 parcels"));
     scene.pass(Duration.ofHours(3));
-    run(scene, ConsoleScene.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
-    run(scene, ConsoleScene.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
-    run(scene, ConsoleScene.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
+    run(scene, ConsoleFixture.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
+    run(scene, ConsoleFixture.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
+    run(scene, ConsoleFixture.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
     scene.pass(Duration.ofSeconds(31));
-    scene.runDue(ConsoleScene.CHARGE, ambiguous("timeout"));
+    scene.runDue(ConsoleFixture.CHARGE, ambiguous("timeout"));
     scene.pass(Duration.ofMinutes(17));
-    run(scene, ConsoleScene.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
+    run(scene, ConsoleFixture.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
     run(scene, REFUND, "globex", "refund-17", retryBeforeEffect("provider_503"));
     worker(scene, "shop-7d9f-kx2pq", "8 seconds", "NULL", "NULL");
     worker(scene, "shop-7d9f-m4t8z", "9 minutes", "NULL", "NULL");
@@ -53,7 +53,7 @@ final class BusyShop {
   }
 
   private static void run(
-      ConsoleScene scene,
+      ConsoleFixture scene,
       WorkContract<String, String> contract,
       String tenant,
       String key,
@@ -61,12 +61,12 @@ final class BusyShop {
     scene
         .queue()
         .scope(tenant)
-        .acceptNow(contract.request(key, "{\"amount\":\"49.90\",\"currency\":\"EUR\"}"));
+        .enqueueAndCommit(contract.request(key, "{\"amount\":\"49.90\",\"currency\":\"EUR\"}"));
     scene.runDue(contract, exit);
   }
 
   private static void worker(
-      ConsoleScene scene, String name, String silentFor, String drained, String stopped) {
+      ConsoleFixture scene, String name, String silentFor, String drained, String stopped) {
     scene.sql(
         """
         INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, started_at, heartbeat_at, drain_requested_at, stopped_at)

@@ -30,7 +30,7 @@ class ConsoleInBrowserTest {
   private static final int QUALITY_OF_PICTURE = 80;
 
   private static Chromium chromium;
-  private static ConsoleScene scene;
+  private static ConsoleFixture scene;
 
   /** A window that the tests share which only read: opening one takes longer than a page. */
   private static Page reader;
@@ -38,7 +38,7 @@ class ConsoleInBrowserTest {
   @BeforeAll
   static void open() {
     chromium = Chromium.start();
-    scene = new ConsoleScene();
+    scene = new ConsoleFixture();
     BusyShop.open(scene);
     reader = open("olga", options().setBypassCSP(true)).newPage();
   }
@@ -105,7 +105,7 @@ class ConsoleInBrowserTest {
 
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("say what the provider answered");
       assertThat(field(page, "Why")).hasValue("The charge is in the dashboard");
-      Look.at(page, "refused");
+      PageChecks.at(page, "refused");
       field(page, "What the provider answered").fill("ch_17");
       button(page, "Decide").click();
       assertSettled(page);
@@ -150,22 +150,22 @@ class ConsoleInBrowserTest {
   void everyPage_canBeReadByEveryone(String name, String path) {
     reader.navigate(scene.url(path));
     reader.locator("details").all().forEach(Locator::click);
-    Look.at(reader, name);
+    PageChecks.at(reader, name);
   }
 
   @Test
   void pagesOfAnEmptyStoreAndOfAViewer_canBeReadByEveryone() {
-    try (ConsoleScene empty = new ConsoleScene();
+    try (ConsoleFixture empty = new ConsoleFixture();
         BrowserContext context = open("vera", options().setBypassCSP(true))) {
       Page page = context.newPage();
       for (String name : List.of("needs-you", "contracts", "workers")) {
         page.navigate(empty.url(name.equals("needs-you") ? "/" : "/" + name));
-        Look.at(page, "empty-" + name);
+        PageChecks.at(page, "empty-" + name);
       }
       page.navigate(scene.url("/works?q=order-4711"));
-      Look.at(page, "viewer");
+      PageChecks.at(page, "viewer");
       page.navigate(scene.url("/workers"));
-      Look.at(page, "viewer-workers");
+      PageChecks.at(page, "viewer-workers");
     }
   }
 
@@ -175,37 +175,37 @@ class ConsoleInBrowserTest {
       Page page = context.newPage();
       page.navigate(scene.url("/"));
       link(page, "those of the last hour").click();
-      Look.at(page, "many");
+      PageChecks.at(page, "many");
 
       choice(page, "Run them now").check();
       field(page, "Why").fill("The provider accepts cards again");
       button(page, "See what would happen").click();
-      Look.at(page, "many-preview");
+      PageChecks.at(page, "many-preview");
 
       button(page, "Run them now").click();
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("changed");
-      Look.at(page, "many-done");
+      PageChecks.at(page, "many-done");
     }
   }
 
   @Test
   void workOfBeforeARestore_isReleasedInThreePages() {
-    try (ConsoleScene restored = new ConsoleScene();
+    try (ConsoleFixture restored = new ConsoleFixture();
         BrowserContext context = open("anna", options().setBypassCSP(true))) {
-      restored.queue().acceptNow(ConsoleScene.CHARGE.request("order-1", "a note"));
+      restored.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
       restored.restore();
       Page page = context.newPage();
       page.navigate(restored.url("/"));
       link(page, "Workers").click();
       link(page, "lock out all workers that were started before").click();
-      Look.at(page, "restored");
+      PageChecks.at(page, "restored");
 
       choice(page, "Yes").check();
       field(page, "Why").fill("The provider has been asked");
       button(page, "Release").click();
 
       assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 Work released");
-      Look.at(page, "released");
+      PageChecks.at(page, "released");
     }
   }
 
@@ -214,7 +214,7 @@ class ConsoleInBrowserTest {
   @CsvSource({"LIGHT, console.webp", "DARK, console-dark.webp"})
   void pictureOfTheConsole_isMade(ColorScheme scheme, String name) {
     Path folder =
-        Boolean.getBoolean("fence.docs.write") ? Path.of("../docs/images") : Look.PICTURES;
+        Boolean.getBoolean("fence.docs.write") ? Path.of("../docs/images") : PageChecks.PICTURES;
     Browser.NewContextOptions screen =
         options()
             .setBypassCSP(true)

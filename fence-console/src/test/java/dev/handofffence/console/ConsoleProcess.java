@@ -2,7 +2,7 @@ package dev.handofffence.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.handofffence.console.ConsoleUser.Right;
+import dev.handofffence.console.ConsoleUser.Permission;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,8 +24,8 @@ record ConsoleProcess(Process process, int port) implements AutoCloseable {
         ConsoleServer.start(
             FenceConsole.of(operator).secret(SECRET),
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            ConsoleScene.BASE,
-            headers -> Optional.of(new ConsoleUser("anna", Set.of(Right.DECIDE))));
+            ConsoleFixture.BASE,
+            headers -> Optional.of(new ConsoleUser("anna", Set.of(Permission.OPERATE))));
     System.out.println(server.address().getPort());
   }
 

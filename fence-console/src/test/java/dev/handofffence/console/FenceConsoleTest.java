@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The console as a browser without scripts sees it, with the restricted logins. */
 class FenceConsoleTest {
 
-  private static final ConsoleScene SCENE = new ConsoleScene();
+  private static final ConsoleFixture SCENE = new ConsoleFixture();
 
   @AfterAll
   static void close() {
@@ -187,7 +187,7 @@ class FenceConsoleTest {
     assertThat(preview.body()).contains("would change");
     assertThat(SCENE.get("anna", "/works?q=order-many-1&state=failed").statusCode()).isEqualTo(303);
 
-    Map<String, String> confirmed = ConsoleScene.form(preview);
+    Map<String, String> confirmed = ConsoleFixture.form(preview);
     assertThat(SCENE.post("anna", "/works", confirmed).body()).contains("changed");
 
     assertThat(SCENE.get("anna", search).body()).contains("No Work matches");
@@ -197,7 +197,7 @@ class FenceConsoleTest {
     SCENE.post(
         "anna",
         "/works",
-        ConsoleScene.form(
+        ConsoleFixture.form(
             SCENE.post(
                 "anna", "/works", decision(SCENE.get("anna", "/works?state=ready"), "cancel"))));
   }
@@ -225,7 +225,7 @@ class FenceConsoleTest {
 
   private static Map<String, String> decision(
       HttpResponse<String> page, String action, String... more) {
-    Map<String, String> form = ConsoleScene.form(page);
+    Map<String, String> form = ConsoleFixture.form(page);
     form.put("action", action);
     form.put("reason", "seen in the dashboard");
     for (int i = 0; i < more.length; i += 2) {

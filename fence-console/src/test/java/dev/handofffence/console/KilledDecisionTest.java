@@ -18,7 +18,7 @@ class KilledDecisionTest {
   private static final int WORKS = 10_000;
   private static final String SEARCH = "/works?state=suspended&code=contract_unavailable";
 
-  private final ConsoleScene scene = new ConsoleScene();
+  private final ConsoleFixture scene = new ConsoleFixture();
 
   @AfterEach
   void close() {
@@ -69,12 +69,12 @@ class KilledDecisionTest {
 
   /** Returns the form that the preview asks to send. */
   private Map<String, String> confirmed(ConsoleProcess console) {
-    Map<String, String> choice = ConsoleScene.form(scene.get(console.port(), "anna", SEARCH));
+    Map<String, String> choice = ConsoleFixture.form(scene.get(console.port(), "anna", SEARCH));
     choice.put("action", "run_now");
     choice.put("reason", "the new version can read them");
     HttpResponse<String> preview = scene.post(console.port(), "anna", "/works", choice);
     assertThat(preview.body()).contains("10,000 Works would change");
-    return ConsoleScene.form(preview);
+    return ConsoleFixture.form(preview);
   }
 
   /** Each Work has its own command in the store. */

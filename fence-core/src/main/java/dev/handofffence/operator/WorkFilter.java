@@ -18,17 +18,17 @@ public interface WorkFilter {
   }
 
   /** Returns the filter for Work that was accepted with this idempotency key. */
-  static WorkFilter key(String key) {
+  static WorkFilter byKey(String key) {
     return all().withKey(key);
   }
 
   /** Returns the filter for Work in this state. */
-  static WorkFilter in(WorkState state) {
+  static WorkFilter byState(WorkState state) {
     return all().withState(state);
   }
 
   /** Returns the filter for one Work. */
-  static WorkFilter id(UUID workId) {
+  static WorkFilter byId(UUID workId) {
     return all().withId(workId);
   }
 
@@ -46,17 +46,17 @@ public interface WorkFilter {
    *
    * @throws FenceException DUR100 when this cannot be the name of one
    */
-  WorkFilter scope(String scope);
+  WorkFilter withScope(String scope);
 
   /** Selects every version of a contract. */
-  WorkFilter contract(String name);
+  WorkFilter withContract(String name);
 
   /**
    * Selects by the code of the last attempt or of the end, such as {@code provider_503}, or by the
    * reason of a suspension, such as {@code ambiguous_outcome}.
    */
-  WorkFilter code(String code);
+  WorkFilter withCode(String code);
 
   /** Selects what has changed since then. */
-  WorkFilter since(Instant lastChange);
+  WorkFilter changedSince(Instant lastChange);
 }

@@ -14,8 +14,8 @@ import javax.sql.DataSource;
  * cancel it.
  *
  * <p>A decision is about one Work or about all that match. It is made in transactions of a few
- * hundred Works each, and repeating it with the same {@link Decision#id} continues it. Work that
- * must stay as it is is left alone and counted in {@link Decided#refused}.
+ * hundred Works each, and repeating it with the same {@link AuditInfo#commandId} continues it. Work
+ * that must stay as it is is left alone and counted in {@link CommandResult#refused}.
  *
  * <p>Opens a connection for each transaction. Thread-safe. Every method throws {@link
  * FenceException} DUR103 when the database cannot be reached, and DUR4xx when its schema cannot be
@@ -63,7 +63,7 @@ public interface WorkOperator {
    * passed (DUR123), whose scope is disabled (DUR107), and Work whose effect is in doubt and must
    * not be repeated (DUR117): resolve it first.
    */
-  Decided runNow(WorkFilter which, Decision decision);
+  CommandResult retry(WorkFilter which, AuditInfo decision);
 
   /**
    * Says what became of effects that are in doubt. Applied ends the Work as succeeded. Not applied
@@ -74,13 +74,13 @@ public interface WorkOperator {
    * @param evidence its result is stored as the contract of each Work stores results; where that is
    *     JSON, a text must be JSON
    */
-  Decided resolve(WorkFilter which, Evidence<?> evidence, Decision decision);
+  CommandResult resolve(WorkFilter which, Evidence<?> evidence, AuditInfo decision);
 
   /**
    * Cancels Work that has not ended. Where an effect may have happened, the request is recorded and
    * the Work ends as soon as that is known.
    */
-  Decided cancel(WorkFilter which, Decision decision);
+  CommandResult cancel(WorkFilter which, AuditInfo decision);
 
   /**
    * Releases Work that was accepted before the last change of the epoch, and waits since then.
@@ -89,7 +89,7 @@ public interface WorkOperator {
    *     otherwise. Then effects may have happened that it has forgotten: Work that may be repeated
    *     runs, and all other Work waits for {@link #resolve} or a reconciler
    */
-  Decided release(WorkFilter which, boolean wasRestored, Decision decision);
+  CommandResult release(WorkFilter which, boolean wasRestored, AuditInfo decision);
 
   /** Returns an operator that answers decisions about Work the same and changes nothing. */
   WorkOperator dryRun();
@@ -99,10 +99,10 @@ public interface WorkOperator {
    *
    * @param listener is given the sum so far after each transaction
    */
-  WorkOperator progress(Consumer<Decided> listener);
+  WorkOperator onProgress(Consumer<CommandResult> listener);
 
   /** Lists all tenants by name. */
-  List<ScopeView> tenants();
+  List<ScopeView> scopes();
 
   /**
    * Disables a tenant for good: nothing is accepted for it from then on, and its Work is suspended.
@@ -112,7 +112,7 @@ public interface WorkOperator {
    * @throws FenceException DUR113 when there is no such tenant, DUR118 when transactions are still
    *     in the way
    */
-  long disable(String tenant, Decision decision);
+  long disableScope(String tenant, AuditInfo decision);
 
   /** Lists up to 1,000 workers, the one that reported last first. */
   List<WorkerView> workers();

@@ -22,9 +22,9 @@ import java.util.UUID;
  * @param code what the last attempt that did not succeed has said, or why the Work ended
  * @param revision grows with every change; zero after a success, which nothing changes any more
  * @param attempt attempts that count; zero before the first
- * @param mostAttempts how many the retry policy allows
- * @param isInDoubt whether an effect may have happened that no evidence has settled
- * @param acceptedAt when it was accepted
+ * @param maxAttempts how many the retry policy allows
+ * @param ambiguous whether an effect may have happened that no evidence has settled
+ * @param enqueuedAt when it was accepted
  * @param changedAt since when it has been in this state, or when its last attempt ended
  * @param dueAt when the next attempt is due; present while the Work is ready or leased
  * @param leaseExpiresAt present while an attempt owns the Work
@@ -44,9 +44,9 @@ public record WorkView(
     Optional<String> code,
     long revision,
     int attempt,
-    int mostAttempts,
-    boolean isInDoubt,
-    Instant acceptedAt,
+    int maxAttempts,
+    boolean ambiguous,
+    Instant enqueuedAt,
     Instant changedAt,
     Optional<Instant> dueAt,
     Optional<Instant> leaseExpiresAt,

@@ -7,8 +7,8 @@ import java.util.Optional;
  * The result of one pass of retention.
  *
  * @param examined Works and identities that it looked at
- * @param removedWorks Works that are gone, with history, permits and result
- * @param removedIdentities acceptances that are forgotten: the same command would be a new one
+ * @param removedWork Works that are gone, with history, permits and result
+ * @param removedKeys acceptances that are forgotten: the same command would be a new one
  * @param removedCommands operators' commands that are forgotten
  * @param removedWorkers workers that are forgotten: a pass that starts at the beginning looks for
  *     them first
@@ -16,8 +16,8 @@ import java.util.Optional;
  */
 public record RetentionResult(
     long examined,
-    long removedWorks,
-    long removedIdentities,
+    long removedWork,
+    long removedKeys,
     long removedCommands,
     long removedWorkers,
     Optional<RetentionPosition> next) {
@@ -26,8 +26,8 @@ public record RetentionResult(
    * Checks the values.
    *
    * @param examined Works and identities that it looked at
-   * @param removedWorks Works that are gone, with history, permits and result
-   * @param removedIdentities acceptances that are forgotten: the same command would be a new one
+   * @param removedWork Works that are gone, with history, permits and result
+   * @param removedKeys acceptances that are forgotten: the same command would be a new one
    * @param removedCommands operators' commands that are forgotten
    * @param removedWorkers workers that are forgotten: a pass that starts at the beginning looks for
    *     them first

@@ -1,7 +1,7 @@
 package dev.handofffence.store;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.administration.Deployment;
+import dev.handofffence.internal.admin.DefaultWorkStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,14 +19,14 @@ public interface WorkStore {
    * @param owner the login that owns the schema; with one login for everything, that one
    */
   static WorkStore of(DataSource owner) {
-    return new Deployment(owner, Optional.empty());
+    return new DefaultWorkStore(owner, Optional.empty());
   }
 
   /**
    * Sets restricted logins for {@link #deploy}, for a hardened set-up; by default the owner's login
    * does everything. A store remembers them: later deployments grant them what a newer schema adds.
    */
-  WorkStore logins(Logins logins);
+  WorkStore roles(DatabaseRoles logins);
 
   /**
    * Applies pending migrations and grants privileges to the configured roles. Any number of
@@ -74,8 +74,8 @@ public interface WorkStore {
   /**
    * Something that is wrong.
    *
-   * @param what what was seen
+   * @param message what was seen
    * @param fix what to do about it
    */
-  record Finding(String what, String fix) {}
+  record Finding(String message, String fix) {}
 }

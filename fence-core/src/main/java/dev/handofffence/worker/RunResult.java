@@ -10,7 +10,7 @@ public interface RunResult {
   int attempts();
 
   /** Returns the number of Works that succeeded, failed or were canceled. */
-  int ended();
+  int finished();
 
   /** Returns why the pass ended early; empty when it did not. */
   Optional<Problem> stoppedBy();

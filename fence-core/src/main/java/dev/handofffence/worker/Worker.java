@@ -16,7 +16,7 @@ import javax.sql.DataSource;
 public interface Worker extends AutoCloseable {
 
   /** Begins the set-up of a worker for the Work of a queue. */
-  static Builder on(WorkQueue queue) {
+  static Builder builder(WorkQueue queue) {
     return new WorkerBuilder(queue);
   }
 
@@ -41,7 +41,7 @@ public interface Worker extends AutoCloseable {
      * Registers executors: the worker runs the Work of their contracts, and no other.
      *
      * @throws dev.handofffence.FenceException DUR100 when a contract has an executor already, or
-     *     tells its end to an executor that is no {@link dev.handofffence.WorkEndListener}
+     *     tells its end to an executor that is no {@link dev.handofffence.WorkCompletionHandler}
      */
     Builder register(WorkExecutor<?, ?>... executors);
 
@@ -52,7 +52,7 @@ public interface Worker extends AutoCloseable {
     Builder concurrency(int attempts);
 
     /** Sets the threads of the attempts; by default virtual ones where the JDK has them. */
-    Builder executor(Executor threads);
+    Builder threadPool(Executor threads);
 
     /**
      * Sets the login that looks for Work in all scopes, in a hardened set-up; the queue's by
@@ -70,7 +70,7 @@ public interface Worker extends AutoCloseable {
      * Sets whether notifications of new Work cut pauses short; true by default. They need sessions:
      * say false behind a pooler in transaction mode.
      */
-    Builder listen(boolean value);
+    Builder useNotifications(boolean value);
 
     /** Sets how long {@link Worker#close} lets attempts end by themselves; 30 s by default. */
     Builder drainTimeout(Duration timeout);

@@ -16,13 +16,13 @@ public interface WorkerHealth {
   Optional<Problem> problem();
 
   /** Returns what was observed, without any text of the application. */
-  Optional<String> observed();
+  Optional<String> detail();
 
   /** Returns the number of attempts that have begun and are not recorded as ended. */
   int running();
 
   /** Returns the number of attempts that may run at once. */
-  int places();
+  int concurrency();
 
   /** Returns the number of places that are kept by attempts past their timeout. */
   int stuck();
@@ -36,7 +36,7 @@ public interface WorkerHealth {
     /** It takes no more Work, and lets attempts end. */
     DRAINING,
     /** It makes no progress. */
-    STALE,
+    STALLED,
     /** The database cannot be used now; the worker tries again. */
     UNAVAILABLE,
     /** Schema, epoch or grants are not as this version needs them. */

@@ -19,7 +19,7 @@ import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.StoreRetention;
@@ -50,7 +50,7 @@ class ArchitectureTest {
   private static final String BASE = "dev.handofffence";
   private static final String INTERNAL = BASE + ".internal..";
   private static final String SQL = BASE + ".internal.sql..";
-  private static final String TRANSACTION = BASE + ".internal.transaction..";
+  private static final String TRANSACTION = BASE + ".internal.jdbc..";
 
   /** The tests, their helpers and the generated types share the base package's name. */
   static final class OnlyTheLibrary implements ImportOption {
@@ -75,7 +75,7 @@ class ArchitectureTest {
           StoreRetention.class,
           WorkOperator.class,
           WorkFilter.class,
-          Decision.class);
+          AuditInfo.class);
 
   @ArchTest
   static final ArchRule exportedPackages_knowNothingOfInternalOnes =

@@ -16,7 +16,7 @@ import java.util.List;
 enum Fault {
   EXECUTOR_BEGINS_THOUGH_THE_COMMIT_OF_ITS_PERMIT_FAILED(Rule.NO_PERMIT_NO_EFFECT) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
       scene.worker(Stops.NONE).run(RunLimits.of(1));
     }
@@ -40,7 +40,7 @@ enum Fault {
 
   END_DOES_NOT_NAME_ITS_CLAIM(Rule.NO_EFFECT_MEANS_NONE) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(PROVIDER_KEYED);
       HeldWorker late = scene.hold(Stop.BEGUN);
       scene.loseLeases();
@@ -63,7 +63,7 @@ enum Fault {
 
   UNKNOWN_OUTCOME_IS_REPEATED_WHERE_IT_MUST_NOT(Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(RECONCILE_BEFORE_RETRY);
       scene.hold(Stop.SENT);
       scene.loseLeases();
@@ -74,7 +74,7 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "dispatch/RulesSql",
+              "dispatch/TransitionSql",
               "isInDoubt.and(isReconciled.or(isManual))",
               "isManual.and(isReconciled)"));
     }
@@ -82,7 +82,7 @@ enum Fault {
 
   HANDOFF_LOCKS_NOTHING(Rule.HANDOFF_HOLDS_ITS_CLAIM) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(PROVIDER_KEYED);
       HeldWorker open = scene.hold(Stop.DECIDED);
       scene.expireLeases();
@@ -110,7 +110,7 @@ enum Fault {
 
   LOST_LEASE_IS_NEVER_SETTLED(Rule.EVERY_WORK_ENDS) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
       scene.hold(Stop.BEGUN);
       scene.expireLeases();
@@ -128,7 +128,7 @@ enum Fault {
 
   DOUBT_DOES_NOT_STOP_A_CANCELLATION(Rule.NO_FAILURE_IN_DOUBT) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(PROVIDER_KEYED);
       scene.hold(Stop.SENT);
       scene.cancel(PROVIDER_KEYED);
@@ -139,7 +139,7 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "dispatch/RulesSql",
+              "dispatch/TransitionSql",
               ".when(isInDoubt, to(",
               ".when(isInDoubt.andNot(isCanceled), to("));
     }
@@ -147,7 +147,7 @@ enum Fault {
 
   TAKE_IGNORES_THE_EPOCH(Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
       var outdated = scene.worker(Stops.NONE);
       scene.store.rotateEpoch();
@@ -162,14 +162,14 @@ enum Fault {
               "when(!expected.epoch().equals(store.activeEpoch()), Problem.EPOCH_MISMATCH)",
               "Optional.empty()"),
           new Change("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
-          new Change("dispatch/LookSql", ".and(place.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
-          new Change("dispatch/TakeSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
+          new Change("dispatch/PollSql", ".and(place.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
+          new Change("dispatch/ClaimSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
     }
   },
 
   LATE_SUCCESS_IS_RECORDED_AGAIN(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(PROVIDER_KEYED);
       HeldWorker late = scene.hold(Stop.SENT);
       scene.loseLeases();
@@ -193,7 +193,7 @@ enum Fault {
 
   REPEATED_COMMAND_IS_QUEUED_AGAIN(Rule.DISPATCH_ROW_HAS_A_WORK) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
       scene.repeat(IDEMPOTENT);
     }
@@ -202,7 +202,7 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "acceptance/AcceptanceSql",
+              "acceptance/EnqueueSql",
               "({0} in (select work_id from kept)) is true",
               "({0} is not null) is true"));
     }
@@ -210,7 +210,7 @@ enum Fault {
 
   CLAIM_IS_HANDED_BACK_THOUGH_IT_RAN(Rule.NO_EFFECT_MEANS_NONE) {
     @Override
-    void play(CrashScene scene) throws Exception {
+    void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
       scene.worker(Stops.NONE).run(RunLimits.of(1));
     }
@@ -221,7 +221,7 @@ enum Fault {
           new Change(
               "worker/Invoker",
               "report(attempt, contract.definition(), exit, call.invocation.wasPrepared());",
-              "attempt.ends(Exit.HANDED_BACK, \"no_place\", null);"));
+              "attempt.ends(Exit.CLAIM_RELEASED, \"no_place\", null);"));
     }
   };
 
@@ -233,7 +233,7 @@ enum Fault {
   }
 
   /** What happens. Without the fault it breaks no rule. */
-  abstract void play(CrashScene scene) throws Exception;
+  abstract void play(CrashFixture scene) throws Exception;
 
   abstract List<Change> changes();
 }

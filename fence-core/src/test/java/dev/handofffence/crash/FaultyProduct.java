@@ -13,9 +13,9 @@ final class FaultyProduct {
   public static void main(String[] arguments) throws Exception {
     ChildJvm.endWithParent(() -> {});
     System.setProperty("FENCE_TEST_JDBC_URL", arguments[1]);
-    CrashScene scene = new CrashScene();
+    CrashFixture scene = new CrashFixture();
     Fault.valueOf(arguments[0]).play(scene);
-    ChildJvm.say(
+    ChildJvm.print(
         scene.violations().stream()
             .map(Violation::rule)
             .map(Enum::name)

@@ -16,13 +16,13 @@ final class HeldWorker implements Stops {
   private final CountDownLatch mayGoOn = new CountDownLatch(1);
   private final Background<RunCounts> pass;
 
-  private HeldWorker(CrashScene scene, Stop stop) {
+  private HeldWorker(CrashFixture scene, Stop stop) {
     this.stop = stop;
     this.pass = Background.start(() -> scene.worker(this).run(RunLimits.of(1)));
   }
 
   /** Takes one Work and returns when its attempt is at the stop. */
-  static HeldWorker at(Stop stop, CrashScene scene) throws InterruptedException {
+  static HeldWorker at(Stop stop, CrashFixture scene) throws InterruptedException {
     HeldWorker worker = new HeldWorker(scene, stop);
     if (!worker.arrived.await(300, TimeUnit.SECONDS)) {
       throw new IllegalStateException("No attempt came to the stop " + stop);

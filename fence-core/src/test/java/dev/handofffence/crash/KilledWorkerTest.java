@@ -63,7 +63,7 @@ class KilledWorkerTest {
       String permits,
       int effects,
       int handoffs) {
-    CrashScene scene = crash(killedAt).scene;
+    CrashFixture scene = crash(killedAt).scene;
 
     assertThat(scene.state(safety)).isEqualTo(state);
     assertThat(scene.permits(safety)).isEqualTo(permits);
@@ -111,7 +111,7 @@ class KilledWorkerTest {
       value = ProviderSafety.class,
       names = {"RECONCILE_BEFORE_RETRY", "MANUAL_RESOLUTION"})
   void handoffCommittedButNotSent_isNotSentByAnAttemptThatAnOperatorAllows(ProviderSafety safety) {
-    try (CrashScene scene = new Crash(Stop.HANDED_OFF).scene) {
+    try (CrashFixture scene = new Crash(Stop.HANDED_OFF).scene) {
       scene.proveNotApplied(safety);
       assertThat(scene.rescue().suspended()).isEqualTo(1);
 
@@ -130,7 +130,7 @@ class KilledWorkerTest {
   private static final class Crash {
 
     final Stop killedAt;
-    final CrashScene scene = new CrashScene().acceptAll();
+    final CrashFixture scene = new CrashFixture().enqueueAll();
     final Map<ProviderSafety, Integer> handoffsBefore = new EnumMap<>(ProviderSafety.class);
     final Map<ProviderSafety, Integer> effectsBefore = new EnumMap<>(ProviderSafety.class);
     final RunCounts afterwards;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it cannot stop a process from outside")
 class PausedWorkerTest {
 
-  private final CrashScene scene = new CrashScene();
+  private final CrashFixture scene = new CrashFixture();
 
   @AfterEach
   void close() {
@@ -28,7 +28,7 @@ class PausedWorkerTest {
   /** No worker takes a Work over while its handoff is open, so the claim is still current then. */
   @Test
   void workerPausedInItsHandoff_keepsItsWorksAndEndsThem() {
-    scene.acceptAll();
+    scene.enqueueAll();
     try (WorkerProcess worker = paused(Stop.DECIDED, 4, 1, 100)) {
       RunCounts tried = scene.rescue();
       assertThat(tried.claimed()).isZero();
@@ -50,7 +50,7 @@ class PausedWorkerTest {
    */
   @Test
   void workerPausedBehindItsHandoff_sendsUnderTheSameKeyAndEndsNothing() {
-    scene.acceptAll();
+    scene.enqueueAll();
     try (WorkerProcess worker = paused(Stop.HANDED_OFF, 4, 1, 100)) {
       scene.rescue();
       assertThat(scene.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
@@ -71,7 +71,7 @@ class PausedWorkerTest {
   @ParameterizedTest
   @EnumSource(names = {"TAKEN", "BEGUN"})
   void workerPausedBeforeItsHandoff_isRefusedByItsFences(Stop stop) {
-    scene.acceptAll();
+    scene.enqueueAll();
     try (WorkerProcess worker = paused(stop, 4, 1, 100)) {
       scene.rescue();
       worker.resume();
@@ -93,7 +93,7 @@ class PausedWorkerTest {
 
   @Test
   void workerPausedAfterItsEffect_doesNotEndItsWorks() {
-    scene.acceptAll();
+    scene.enqueueAll();
     try (WorkerProcess worker = paused(Stop.SENT, 4, 1, 100)) {
       scene.rescue();
       worker.resume();

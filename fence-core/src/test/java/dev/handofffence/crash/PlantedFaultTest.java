@@ -31,7 +31,7 @@ class PlantedFaultTest {
   @ParameterizedTest
   @EnumSource
   void sceneOfAFault_isSoundWithoutIt(Fault fault) throws Exception {
-    try (CrashScene scene = new CrashScene()) {
+    try (CrashFixture scene = new CrashFixture()) {
       fault.play(scene);
     }
   }

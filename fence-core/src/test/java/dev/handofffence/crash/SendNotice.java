@@ -32,7 +32,8 @@ record SendNotice(
             PayloadCodecs.text(),
             PayloadCodecs.text(),
             safety)
-        .retry(RetryPolicy.attempts(5).delays(Duration.ofMillis(1), Duration.ofMillis(1)));
+        .retryPolicy(
+            RetryPolicy.maxAttempts(5).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
   }
 
   @Override

@@ -5,7 +5,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderLine;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.UUID;
@@ -37,7 +37,7 @@ final class WorkerMain implements Stops {
     StoreIdentity store =
         StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
     WorkerBuilder worker =
-        CrashScene.worker(
+        CrashFixture.worker(
             connections(arguments[0], DurableDatabase.RUNTIME),
             connections(arguments[0], DurableDatabase.DISPATCHER),
             store,
@@ -45,23 +45,23 @@ final class WorkerMain implements Stops {
             stops);
     RunLimits each = RunLimits.of(Integer.parseInt(arguments[6]));
     for (int pass = 0; pass < Integer.parseInt(arguments[5]); pass++) {
-      ChildJvm.say("ended " + worker.run(each));
+      ChildJvm.print("ended " + worker.run(each));
     }
-    ChildJvm.say("at " + Stop.ENDED);
+    ChildJvm.print("at " + Stop.ENDED);
     new CountDownLatch(1).await();
   }
 
   @Override
   public void reach(Stop reached) throws InterruptedException {
     if (reached == stop) {
-      ChildJvm.say("at " + reached);
+      ChildJvm.print("at " + reached);
       goOn.await();
     }
   }
 
   @Override
   public void refused(ProviderSafety safety, Problem problem) {
-    ChildJvm.say("refused " + problem.code() + ' ' + safety);
+    ChildJvm.print("refused " + problem.code() + ' ' + safety);
   }
 
   private static DataSource connections(String url, String role) {

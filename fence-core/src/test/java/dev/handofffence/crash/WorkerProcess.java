@@ -19,7 +19,7 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /** Starts a worker that blocks at a stop, and ends after the given passes of the given size. */
-  static WorkerProcess start(CrashScene scene, Stop stop, int passes, int items) {
+  static WorkerProcess start(CrashFixture scene, Stop stop, int passes, int items) {
     return new WorkerProcess(
         scene.store.database,
         ChildJvm.start(
@@ -50,7 +50,7 @@ final class WorkerProcess implements AutoCloseable {
 
   /** Lets everything go on, also the attempts that are, or will be, at the stop. */
   void resume() {
-    child.tell("go on");
+    child.send("go on");
     child.resume();
   }
 

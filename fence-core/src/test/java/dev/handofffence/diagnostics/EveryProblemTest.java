@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(300)
 class EveryProblemTest {
 
-  private final ProblemScene scene = new ProblemScene();
+  private final ProblemFixture scene = new ProblemFixture();
 
   @AfterEach
   void close() {
@@ -33,7 +33,7 @@ class EveryProblemTest {
     return switch (problem) {
       case INVALID_REQUEST -> scene.oversizedPayload();
       case TRANSACTION_REQUIRED -> scene.acceptanceWithoutATransaction();
-      case COMMAND_CONFLICT -> scene.sameCommandWithAnotherContent();
+      case IDEMPOTENCY_CONFLICT -> scene.sameCommandWithAnotherContent();
       case STORE_UNAVAILABLE -> scene.databaseThatDoesNotExist();
       case CLAIM_LOST -> scene.fenceAfter("dispatch", "lease_generation = lease_generation + 1");
       case LEASE_EXPIRED -> scene.fenceAfter("dispatch", "lease_expires_at = clock_timestamp()");
@@ -42,12 +42,12 @@ class EveryProblemTest {
       case EPOCH_MISMATCH -> scene.rotationOfAnInactiveEpoch();
       case CONTRACT_UNAVAILABLE -> scene.suspendedByACodecThatThrows();
       case WORK_TERMINAL -> scene.cancellationOfCanceledWork();
-      case WORK_ABSENT -> scene.fenceAfter("work", "work_id = gen_random_uuid()");
+      case WORK_NOT_FOUND -> scene.fenceAfter("work", "work_id = gen_random_uuid()");
       case REVISION_CONFLICT -> scene.cancellationOfAnEarlierRevision();
-      case SCOPE_ABSENT -> scene.disablingOfAnUnknownScope();
+      case SCOPE_NOT_FOUND -> scene.disablingOfAnUnknownScope();
       case STORE_MISMATCH -> scene.acceptanceInAnotherStore();
       case TRANSITION_REJECTED -> scene.releaseOfReadyWork();
-      case PROOF_REQUIRED -> scene.resolutionWithoutItsResult();
+      case EVIDENCE_REQUIRED -> scene.resolutionWithoutItsResult();
       case COMMAND_IN_PROGRESS -> scene.cancellationOfLockedWork();
       case NO_LIVE_INVOCATION -> scene.fenceAfterItsInvocation();
       case PERMIT_INVALID ->
@@ -63,15 +63,16 @@ class EveryProblemTest {
       case SCHEMA_MISSING -> scene.schemaAfter("ALTER SCHEMA durable RENAME TO elsewhere");
       case SCHEMA_TOO_OLD ->
           scene.schemaAfter(
-              "UPDATE durable.store SET schema_version = 0, oldest_writer = 0, oldest_reader = 0");
+              "UPDATE durable.store SET schema_version = 0, min_writer_version = 0, min_reader_version = 0");
       case SCHEMA_TOO_NEW ->
-          scene.schemaAfter("UPDATE durable.store SET schema_version = 1000, oldest_writer = 1000");
+          scene.schemaAfter(
+              "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
       case SCHEMA_INCONSISTENT ->
           scene.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
-      case ACTIVATOR_STALE -> scene.hostWhosePassHangs();
+      case WORKER_STALLED -> scene.hostWhosePassHangs();
       case WORKER_IDENTITY_CONFLICT -> scene.secondWorkerWithOneId();
       case STORE_BUSY -> scene.passOverALockedTable();
-      case CALLS_STUCK -> scene.hostWhoseExecutorDoesNotReturn();
+      case EXECUTORS_STUCK -> scene.hostWhoseExecutorDoesNotReturn();
     };
   }
 }

@@ -68,7 +68,7 @@ class DiagnosticsPageTest {
         .formatted(
             problem.code().toLowerCase(Locale.ROOT),
             problem.code(),
-            problem.problem(),
+            problem.message(),
             problem.name(),
             problem.cause(),
             problem.fix());

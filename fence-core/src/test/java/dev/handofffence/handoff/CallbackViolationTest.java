@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * A callback that breaks the rules of protocol section 10 is found out, and nothing is prepared.
  */
-class CallbackViolationTest extends HandoffScene {
+class CallbackViolationTest extends HandoffFixture {
 
   @ParameterizedTest
   @CsvSource(
@@ -47,7 +47,7 @@ class CallbackViolationTest extends HandoffScene {
       })
   void callbackThatChangesTheSession_isAViolationAndEverythingIsPutBack(String sql, String named)
       throws Exception {
-    String searchPath = caller.ask("SHOW search_path");
+    String searchPath = caller.queryValue("SHOW search_path");
 
     assertThatThrownBy(() -> hand((tx, token) -> record(tx, "violation") && run(tx, sql)))
         .isInstanceOf(HandoffViolationException.class)
@@ -55,11 +55,11 @@ class CallbackViolationTest extends HandoffScene {
     assertAllLocked();
     assertSavepointsReleased();
     assertThat(caller.scopes()).isEmpty();
-    assertThat(caller.ask("SHOW search_path")).isEqualTo(searchPath);
+    assertThat(caller.queryValue("SHOW search_path")).isEqualTo(searchPath);
     caller.commit();
     assertThat(application.isRecorded("violation")).isFalse();
     assertThat(caller.scopes()).isEmpty();
-    assertThat(caller.ask("SHOW search_path")).isEqualTo(searchPath);
+    assertThat(caller.queryValue("SHOW search_path")).isEqualTo(searchPath);
   }
 
   /** Whether the other role may read what the fence reads, or not. */
@@ -78,9 +78,9 @@ class CallbackViolationTest extends HandoffScene {
               () -> hand((tx, token) -> record(tx, "role") && run(tx, sql + " " + other.name())))
           .isInstanceOf(HandoffViolationException.class)
           .hasMessageContaining("role");
-      assertThat(caller.ask("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
+      assertThat(caller.queryValue("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
       caller.commit();
-      assertThat(caller.ask("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
+      assertThat(caller.queryValue("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
       caller.commit();
     }
     assertThat(application.isRecorded("role")).isFalse();
@@ -239,7 +239,7 @@ class CallbackViolationTest extends HandoffScene {
                         record(tx, "ghost");
                         run(tx, "SAVEPOINT durable_op");
                         source.cancel();
-                        throw new IOException("cancelled");
+                        throw new IOException("canceled");
                       },
                       source.token()))
           .isInstanceOf(HandoffCleanupException.class);

@@ -9,8 +9,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.util.Objects;
 import java.util.Set;
 import org.jooq.Configuration;
@@ -44,7 +44,7 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The transactions that applications really have (protocol section 5). */
-class CallerConfigurationTest extends HandoffScene {
+class CallerConfigurationTest extends HandoffFixture {
 
   @Test
   void jooqTransaction_works() throws Exception {
@@ -142,7 +142,7 @@ class CallerConfigurationTest extends HandoffScene {
   void settingThatSwallowsErrors_swallowsNoneOfTheFence(boolean hasListener) throws Exception {
     Settings silent = new Settings().withThrowExceptions(ThrowExceptions.THROW_NONE);
     try (var connection = database.runtime().getConnection();
-        Rival rival = Rival.open(database)) {
+        CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, Set.of(Row.WORK));
       DSLContext dsl = DSL.using(connection, SQLDialect.POSTGRES, silent);
       addListenerIf(hasListener, dsl);

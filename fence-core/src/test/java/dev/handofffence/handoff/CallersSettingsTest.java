@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the application has set for its connection and session stays as it was. */
-class CallersSettingsTest extends HandoffScene {
+class CallersSettingsTest extends HandoffFixture {
 
   private static final List<String> TIMEOUTS =
       List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
@@ -84,7 +84,7 @@ class CallersSettingsTest extends HandoffScene {
 
   private void assertTimeouts(String value) throws Exception {
     for (String name : TIMEOUTS) {
-      assertThat(caller.ask("SHOW " + name)).as(name).isEqualTo(value);
+      assertThat(caller.queryValue("SHOW " + name)).as(name).isEqualTo(value);
     }
   }
 }

@@ -13,10 +13,10 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WireProxy;
 import java.lang.reflect.Proxy;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * nothing of the call; after it, it changes nothing; and no later statement of the connection is
  * ever hit.
  */
-class CancellationPointsTest extends HandoffScene {
+class CancellationPointsTest extends HandoffFixture {
 
   private CancellationSource source;
 
@@ -50,7 +50,7 @@ class CancellationPointsTest extends HandoffScene {
     DISPATCH,
     PERMIT;
 
-    void hold(Rival rival, PermittedWork work) throws SQLException {
+    void hold(CompetingTransaction rival, PermittedWork work) throws SQLException {
       switch (this) {
         case EPOCH -> rival.holdEpoch();
         case SCOPE -> rival.holdScope(work);
@@ -83,7 +83,7 @@ class CancellationPointsTest extends HandoffScene {
   void cancelWhileWaitingForALock_endsTheWait(Lock lock) throws Exception {
     mark(caller.connection(), "waiting for " + lock);
     int backend = caller.backend();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       lock.hold(rival, work);
       var call = Background.start(() -> handWithoutReachingTheCallback(source.token()));
       rival.awaitBlocked(backend);
@@ -97,7 +97,7 @@ class CancellationPointsTest extends HandoffScene {
   @Test
   void cancelBeforeTheStatementArrives_isNotLost() throws Exception {
     try (WireProxy proxy = database.proxy();
-        Rival rival = Rival.open(database)) {
+        CompetingTransaction rival = CompetingTransaction.open(database)) {
       useProxy(proxy);
       mark(caller.connection(), "early");
       rival.hold(work, Set.of(Row.WORK));
@@ -117,7 +117,7 @@ class CancellationPointsTest extends HandoffScene {
     application.authorize("blocked");
     mark(caller.connection(), "blocked");
     int backend = caller.backend();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.execute("SELECT 1 FROM app.authority WHERE operation = 'blocked' FOR UPDATE");
       var call =
           Background.start(
@@ -196,7 +196,7 @@ class CancellationPointsTest extends HandoffScene {
     } finally {
       assertThat(Thread.interrupted()).isTrue();
     }
-    assertThat(caller.ask("SELECT 'usable'")).isEqualTo("usable");
+    assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
   }
 
   /** The call is all or nothing, and what follows on the connection is never hit. */
@@ -216,7 +216,8 @@ class CancellationPointsTest extends HandoffScene {
       boolean prepared = isPrepared(operation, random.nextInt(40), once);
       for (int later = 0; later < 3; later++) {
         assertThat(
-                caller.ask("SELECT count(*) FROM app.ledger WHERE operation = '" + operation + "'"))
+                caller.queryValue(
+                    "SELECT count(*) FROM app.ledger WHERE operation = '" + operation + "'"))
             .as("seed %s, %s", seed, operation)
             .isEqualTo(prepared ? "1" : "0");
       }

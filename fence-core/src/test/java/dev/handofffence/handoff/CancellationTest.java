@@ -8,8 +8,8 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ConnectionHandoffCallback;
 import dev.handofffence.fixture.ApplicationSchema;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The caller's token ends a wait at once, and only that. */
-class CancellationTest extends HandoffScene {
+class CancellationTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();
 
@@ -43,7 +43,7 @@ class CancellationTest extends HandoffScene {
   @ParameterizedTest
   @EnumSource
   void tokenCancelledWhileWaitingForARow_endsTheWaitAndLeavesNothing(Row row) throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, Set.of(row));
       assertCancelEndsTheWait(rival, (tx, token) -> true);
     }
@@ -52,7 +52,7 @@ class CancellationTest extends HandoffScene {
 
   @Test
   void tokenCancelledWhileWaitingForTheEpoch_endsTheWaitAndLeavesNothing() throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.holdEpoch();
       assertCancelEndsTheWait(rival, (tx, token) -> true);
     }
@@ -62,7 +62,7 @@ class CancellationTest extends HandoffScene {
   @Test
   void tokenCancelledWhileTheCallbackWaits_endsTheWaitAndLeavesNothing() throws Exception {
     application.authorize("waits");
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.execute("SELECT 1 FROM app.authority WHERE operation = 'waits' FOR UPDATE");
       assertCancelEndsTheWait(
           rival, (tx, token) -> ApplicationSchema.authorizeAndRecord(tx, "waits"));
@@ -159,8 +159,8 @@ class CancellationTest extends HandoffScene {
     }
   }
 
-  private void assertCancelEndsTheWait(Rival rival, ConnectionHandoffCallback<Exception> callback)
-      throws Exception {
+  private void assertCancelEndsTheWait(
+      CompetingTransaction rival, ConnectionHandoffCallback<Exception> callback) throws Exception {
     caller.execute("SET lock_timeout = 0");
     int backend = caller.backend();
     caller.commit();
@@ -172,7 +172,7 @@ class CancellationTest extends HandoffScene {
     assertThatThrownBy(() -> waiting.get(300, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(CancellationException.class);
-    assertThat(caller.ask("SELECT 'usable'")).isEqualTo("usable");
+    assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
     assertThat(caller.scopes()).isEmpty();
     assertSavepointsReleased();
   }

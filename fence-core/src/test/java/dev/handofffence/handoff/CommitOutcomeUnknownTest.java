@@ -11,11 +11,11 @@ import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.store.TransactionId;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
  * The connection is lost while COMMIT is under way: the application cannot know whether its handoff
  * was committed, so it does not send. The store knows, and the ledger agrees with it.
  */
-class CommitOutcomeUnknownTest extends HandoffScene {
+class CommitOutcomeUnknownTest extends HandoffFixture {
 
   private final List<String> sent = new ArrayList<>();
   private TransactionOutcomes outcomes;
@@ -90,7 +90,7 @@ class CommitOutcomeUnknownTest extends HandoffScene {
   void cutWhileTheServerCommits_isInProgressUntilItHasCommitted() throws Exception {
     commitsWaitForAnAdvisoryLock();
     int backend = caller.backend();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.execute("SELECT pg_advisory_xact_lock(4711)");
       var call = Background.start(() -> send("committing"));
       rival.awaitBlocked(backend);

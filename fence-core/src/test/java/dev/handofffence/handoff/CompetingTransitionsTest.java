@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * What takes the effect away from a claim and a handoff of that claim exclude each other: the
  * second waits for the first, and sees what it did.
  */
-class CompetingTransitionsTest extends HandoffScene {
+class CompetingTransitionsTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource

@@ -7,9 +7,9 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * callback. The clock is stopped and moved by hand; the lease of a new Work ends one hour after its
  * now.
  */
-class DatabaseTimeTest extends HandoffScene {
+class DatabaseTimeTest extends HandoffFixture {
 
   private static final Duration LEASE = Duration.ofHours(1);
   private static final Duration TICK = Duration.ofMillis(1);
@@ -96,7 +96,7 @@ class DatabaseTimeTest extends HandoffScene {
   void leaseThatEndsWhileTheCallWaitsForARow_isRefusedBeforeTheCallback(Row row) throws Exception {
     int backend = caller.backend();
     caller.commit();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, Set.of(row));
       var call = Background.start(this::handWithoutReachingTheCallback);
       rival.awaitBlocked(backend);

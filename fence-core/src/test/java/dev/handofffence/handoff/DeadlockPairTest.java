@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@code -Dfence.deadlock.rounds=10000} for the full count.
  */
-class DeadlockPairTest extends HandoffScene {
+class DeadlockPairTest extends HandoffFixture {
 
   private static final int ROUNDS = Integer.getInteger("fence.deadlock.rounds", 1_000);
   private static final String DEADLOCK_DETECTED = "40P01";

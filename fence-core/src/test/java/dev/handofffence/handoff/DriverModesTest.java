@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * several ways to send queries: in each of these modes every call ends as it should. Modes in which
  * that is impossible are refused ({@link UsageErrorTest}).
  */
-class DriverModesTest extends HandoffScene {
+class DriverModesTest extends HandoffFixture {
 
   /** More than the driver needs to prepare a statement on the server. */
   private static final int WARM = 7;

@@ -9,12 +9,12 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.administration.EpochChange;
-import dev.handofffence.internal.administration.StoreAdministration;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.admin.EpochChange;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * After a restore a deployer rotates the epoch: the rotation waits for every open handoff, and when
  * it is through, nothing of the old epoch commits any more.
  */
-class EpochRotationTest extends HandoffScene {
+class EpochRotationTest extends HandoffFixture {
 
   private static final OperationResult<HandoffResult> OLD_EPOCH =
       OperationResult.failure(Problem.EPOCH_MISMATCH);
@@ -47,7 +47,7 @@ class EpochRotationTest extends HandoffScene {
     assertPrepared(hand((tx, token) -> record(tx, "before the rotation")));
     var rotation = Background.start(this::rotate);
     Waits.untilBlockedBy(database, caller.backend());
-    assertThat(database.ask("SELECT active_epoch FROM durable.store"))
+    assertThat(database.queryValue("SELECT active_epoch FROM durable.store"))
         .isEqualTo(epoch().toString());
 
     caller.commit();
@@ -61,7 +61,7 @@ class EpochRotationTest extends HandoffScene {
   @ValueSource(booleans = {true, false})
   void callDuringARotation_waitsForItsEnd(boolean commits) throws Exception {
     int backend = caller.backend();
-    try (Rival rotation = Rival.open(database)) {
+    try (CompetingTransaction rotation = CompetingTransaction.open(database)) {
       rotation.execute(ACTIVATE_ANOTHER);
       var call = Background.start(() -> hand((tx, token) -> true));
       rotation.awaitBlocked(backend);
@@ -81,14 +81,14 @@ class EpochRotationTest extends HandoffScene {
     }
     Waits.until(database, "SELECT count(*) >= 20 FROM app.ledger");
     assertThat(rotate().isSuccess()).isTrue();
-    int recorded = Integer.parseInt(database.ask("SELECT count(*) FROM app.ledger"));
+    int recorded = Integer.parseInt(database.queryValue("SELECT count(*) FROM app.ledger"));
 
     int committed = 0;
     for (Background<Integer> worker : workers) {
       committed += worker.result();
     }
     assertThat(committed).isEqualTo(recorded);
-    assertThat(database.ask("SELECT count(*) FROM app.ledger")).isEqualTo("" + recorded);
+    assertThat(database.queryValue("SELECT count(*) FROM app.ledger")).isEqualTo("" + recorded);
   }
 
   /** Returns how many handoffs it has committed. */

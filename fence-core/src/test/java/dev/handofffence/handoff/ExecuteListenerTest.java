@@ -11,8 +11,8 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGConnection;
 
 /** The caller's jOOQ listeners observe the fence and cannot change its decision. */
-class ExecuteListenerTest extends HandoffScene {
+class ExecuteListenerTest extends HandoffFixture {
 
   @Test
   void listener_seesTheLockQueryOnTheCallersConnection() throws Exception {
@@ -133,7 +133,7 @@ class ExecuteListenerTest extends HandoffScene {
     Configuration jooq = with(ExecuteListener.onExecuteStart(context -> {}));
     CancellationSource source = new CancellationSource();
     int backend = caller.backend();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, List.of(Row.WORK));
       var waiting =
           Background.start(

@@ -22,7 +22,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 
 /** What a callback is given, and how calls of one fence follow each other. */
-class HandoffCallTest extends HandoffScene {
+class HandoffCallTest extends HandoffFixture {
 
   @Test
   void callback_getsTheExactConfigurationAndTokenOnce() throws Exception {

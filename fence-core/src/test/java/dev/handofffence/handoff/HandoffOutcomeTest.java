@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Each way a call can end: what becomes of the callback's writes, the savepoints, the locks and the
  * scope (protocol section 6). The marker is what the caller wrote before.
  */
-class HandoffOutcomeTest extends HandoffScene {
+class HandoffOutcomeTest extends HandoffFixture {
 
   @Test
   void callbackTrue_keepsItsWritesAndTheLocksUntilTheCallerCommits() throws Exception {
@@ -38,7 +38,7 @@ class HandoffOutcomeTest extends HandoffScene {
 
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
     assertThat(transactionOf(result).value())
-        .isEqualTo(Long.parseLong(caller.ask("SELECT pg_current_xact_id()")));
+        .isEqualTo(Long.parseLong(caller.queryValue("SELECT pg_current_xact_id()")));
     assertAllLocked();
     assertSettled();
     assertThat(application.isRecorded("true")).isFalse();
@@ -60,7 +60,7 @@ class HandoffOutcomeTest extends HandoffScene {
 
     assertThat(hand((tx, token) -> record(tx, "again")).orElseThrow().handoffPrepared()).isTrue();
 
-    assertThat(database.ask("SELECT count(*) FROM durable.permit WHERE " + work.key()))
+    assertThat(database.queryValue("SELECT count(*) FROM durable.permit WHERE " + work.key()))
         .isEqualTo("2");
     assertThat(
             new RowLocks(database)
@@ -186,21 +186,21 @@ class HandoffOutcomeTest extends HandoffScene {
 
   @Test
   void tokenCancelledByTheCallback_removesEverythingOfTheCall() throws Exception {
-    mark(caller.connection(), "cancelled");
+    mark(caller.connection(), "canceled");
     CancellationSource source = new CancellationSource();
 
     assertThatThrownBy(
             () ->
                 hand(
                     (tx, token) -> {
-                      record(tx, "cancelled");
+                      record(tx, "canceled");
                       source.cancel();
                       return true;
                     },
                     source.token()))
         .isInstanceOf(CancellationException.class);
     assertNothingLocked();
-    assertOnlyTheMarkerIsLeftOf("cancelled");
+    assertOnlyTheMarkerIsLeftOf("canceled");
   }
 
   @Test
@@ -247,7 +247,7 @@ class HandoffOutcomeTest extends HandoffScene {
 
   private void assertSettled() throws SQLException {
     assertThat(caller.scopes()).isEmpty();
-    assertThat(caller.ask("SELECT coalesce(current_setting('durable.handoff', true), '')"))
+    assertThat(caller.queryValue("SELECT coalesce(current_setting('durable.handoff', true), '')"))
         .isEmpty();
     assertSavepointsReleased();
   }

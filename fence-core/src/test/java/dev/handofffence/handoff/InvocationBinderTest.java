@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.InvocationBinder;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.util.UUID;

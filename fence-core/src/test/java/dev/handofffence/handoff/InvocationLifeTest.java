@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * A fence lives while its invocation's executor runs. Outside of that it refuses with DUR120, and
  * not one statement reaches the server: the connection it is given is never even touched.
  */
-class InvocationLifeTest extends HandoffScene {
+class InvocationLifeTest extends HandoffFixture {
 
   @Test
   void fence_isDeadBeforeTheExecutorRuns() throws Exception {

@@ -11,9 +11,9 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * is told by the original error or by {@link HandoffCleanupException}, never by a result; and
  * nothing is left in the database.
  */
-class KilledBackendTest extends HandoffScene {
+class KilledBackendTest extends HandoffFixture {
 
   private static final String RELEASE_CALLBACK = "RELEASE SAVEPOINT durable_cb";
   private static final String RELEASE_OPERATION = "RELEASE SAVEPOINT durable_op";
@@ -58,7 +58,7 @@ class KilledBackendTest extends HandoffScene {
 
   @Test
   void killedWhileTheEntryWaits_isTheOriginalError() throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, Set.of(Row.WORK));
       var call = Background.start(this::handWithoutReachingTheCallback);
       rival.awaitBlocked(backend);
@@ -151,7 +151,7 @@ class KilledBackendTest extends HandoffScene {
     CancellationSource source = new CancellationSource();
     try (WireFault silence = proxy.hold(before(sql -> sql.contains(statement)))) {
       var call =
-          Background.start(() -> hand((tx, token) -> record(tx, "cancelled"), source.token()));
+          Background.start(() -> hand((tx, token) -> record(tx, "canceled"), source.token()));
       silence.awaitReached();
       source.cancel();
       assertThatThrownBy(call::result)
@@ -179,7 +179,7 @@ class KilledBackendTest extends HandoffScene {
 
   /** Ends the backend as an administrator does, and waits until it is gone with its locks. */
   private void kill() {
-    database.ask("SELECT pg_terminate_backend(" + backend + ", 300000)");
+    database.queryValue("SELECT pg_terminate_backend(" + backend + ", 300000)");
   }
 
   private void assertConnectionLost(Throwable thrown) {
@@ -194,6 +194,6 @@ class KilledBackendTest extends HandoffScene {
   void assertNothingIsLeft() {
     kill();
     assertNothingLocked();
-    assertThat(database.ask("SELECT count(*) FROM app.ledger")).isEqualTo("0");
+    assertThat(database.queryValue("SELECT count(*) FROM app.ledger")).isEqualTo("0");
   }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Which locks a handoff takes, in which order and strength, and that a refusal waits for none that
  * lies behind it. Seen from other connections.
  */
-class LockOrderTest extends HandoffScene {
+class LockOrderTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();
 
@@ -38,7 +38,7 @@ class LockOrderTest extends HandoffScene {
 
   @Test
   void epoch_isTheFirstLock() throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.holdEpoch();
       Future<HandoffResult> waiting = handOnTheHelper(rival);
 
@@ -50,7 +50,7 @@ class LockOrderTest extends HandoffScene {
 
   @Test
   void scope_isLockedAfterTheEpochAndBeforeAnyRow() throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.holdScope(work);
       Future<HandoffResult> waiting = handOnTheHelper(rival);
 
@@ -63,7 +63,7 @@ class LockOrderTest extends HandoffScene {
   @ParameterizedTest
   @EnumSource
   void row_isLockedAfterThoseBeforeItAndBeforeThoseBehindIt(Row row) throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, Set.of(row));
       Future<HandoffResult> waiting = handOnTheHelper(rival);
 
@@ -77,7 +77,7 @@ class LockOrderTest extends HandoffScene {
   @ParameterizedTest
   @EnumSource
   void refusal_neitherWaitsForNorLocksWhatLiesBehindIt(WrongFact fact) throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       if (fact.stage() == WrongFact.Stage.STORE) {
         rival.holdScope(work);
       }
@@ -123,7 +123,7 @@ class LockOrderTest extends HandoffScene {
     };
   }
 
-  private Future<HandoffResult> handOnTheHelper(Rival rival) throws Exception {
+  private Future<HandoffResult> handOnTheHelper(CompetingTransaction rival) throws Exception {
     int backend = caller.backend();
     caller.commit();
     Future<HandoffResult> waiting = helper.submit(() -> hand((tx, token) -> true).orElseThrow());
@@ -131,7 +131,7 @@ class LockOrderTest extends HandoffScene {
     return waiting;
   }
 
-  private static void assertGoesOnAfter(Rival rival, Future<HandoffResult> waiting)
+  private static void assertGoesOnAfter(CompetingTransaction rival, Future<HandoffResult> waiting)
       throws Exception {
     rival.commit();
     assertThat(waiting.get().handoffPrepared()).isTrue();

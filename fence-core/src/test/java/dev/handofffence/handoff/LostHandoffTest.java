@@ -11,7 +11,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.store.TransactionId;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -91,7 +91,7 @@ class LostHandoffTest {
     for (PermittedWork work : works) {
       CallerSession caller = CallerSession.open(database);
       ids.add(
-          HandoffScene.transactionOf(
+          HandoffFixture.transactionOf(
               work.handOff(
                   caller.connection(),
                   (tx, token) -> ApplicationSchema.record(tx, work.scopeId()),
@@ -119,7 +119,7 @@ class LostHandoffTest {
 
   private static String status(TransactionId id) throws SQLException {
     try (CallerSession stranger = CallerSession.open(database.superuser())) {
-      return stranger.ask("SELECT pg_xact_status('" + id.value() + "'::xid8)");
+      return stranger.queryValue("SELECT pg_xact_status('" + id.value() + "'::xid8)");
     }
   }
 }

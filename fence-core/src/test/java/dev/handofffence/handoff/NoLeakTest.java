@@ -11,9 +11,9 @@ import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffViolationException;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.Invocation;
 import java.io.IOException;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * What the fence says can be shown and logged as it is: no identifier, connection, SQL or text of
  * the server. The server's own exception stays reachable as the cause, for those who may see it.
  */
-class NoLeakTest extends HandoffScene {
+class NoLeakTest extends HandoffFixture {
 
   /** Every kind of exception that the fence makes itself. */
   enum Failing {
@@ -39,7 +39,7 @@ class NoLeakTest extends HandoffScene {
       @Override
       void call(NoLeakTest test) throws Exception {
         test.caller.execute("SET lock_timeout = '5ms'");
-        try (Rival rival = Rival.open(test.database)) {
+        try (CompetingTransaction rival = CompetingTransaction.open(test.database)) {
           rival.hold(test.work, EnumSet.allOf(Row.class));
           test.handWithoutReachingTheCallback();
         }
@@ -154,7 +154,7 @@ class NoLeakTest extends HandoffScene {
   @EnumSource
   void problem_isAFixedText(Problem problem) {
     assertNothingLeaks(new FenceException(problem).toString());
-    assertNothingLeaks(problem.problem() + problem.cause() + problem.fix() + problem.docs());
+    assertNothingLeaks(problem.message() + problem.cause() + problem.fix() + problem.docs());
   }
 
   @Test
@@ -200,7 +200,7 @@ class NoLeakTest extends HandoffScene {
   }
 
   private boolean kill(int backend) {
-    return database.ask("SELECT pg_terminate_backend(" + backend + ", 300000)").equals("t");
+    return database.queryValue("SELECT pg_terminate_backend(" + backend + ", 300000)").equals("t");
   }
 
   private static boolean execute(Connection transaction, String sql) throws SQLException {

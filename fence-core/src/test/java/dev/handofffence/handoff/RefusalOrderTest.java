@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Of several wrong facts the first of protocol section 7 is the one that is reported. */
-class RefusalOrderTest extends HandoffScene {
+class RefusalOrderTest extends HandoffFixture {
 
   /** So that the store row can contradict itself, which its constraint rules out. */
   @BeforeAll

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The role that applications use can do what a handoff needs, and cannot step around it, not even
  * from inside a callback, where the Work's scope is set.
  */
-class RestrictedRoleTest extends HandoffScene {
+class RestrictedRoleTest extends HandoffFixture {
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
@@ -24,7 +24,7 @@ class RestrictedRoleTest extends HandoffScene {
         "CREATE TABLE durable.mine (n integer)",
         "ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY",
         "DROP POLICY named_scopes ON durable.work",
-        "DROP FUNCTION durable.refuse_change() CASCADE",
+        "DROP FUNCTION durable.reject_change() CASCADE",
         "SET row_security = off; SELECT count(*) FROM durable.work",
         "UPDATE durable.store SET active_epoch = gen_random_uuid()",
         "UPDATE durable.scope SET disabled_at = now()",
@@ -48,7 +48,7 @@ class RestrictedRoleTest extends HandoffScene {
     work.handOff(
         caller.connection(),
         (tx, token) -> {
-          assertThat(caller.ask("SELECT string_agg(work_id::text, ' ') FROM durable.work"))
+          assertThat(caller.queryValue("SELECT string_agg(work_id::text, ' ') FROM durable.work"))
               .isEqualTo(work.claim().workId().toString());
           assertThat(changeDispatchOf(work)).isEqualTo(1);
           assertThat(changeDispatchOf(others)).isZero();
@@ -73,7 +73,7 @@ class RestrictedRoleTest extends HandoffScene {
   @ParameterizedTest
   @ValueSource(strings = {"scope", "work", "dispatch", "permit"})
   void outsideOfAHandoff_noRowIsVisible(String table) throws Exception {
-    assertThat(caller.ask("SELECT count(*) FROM durable." + table)).isEqualTo("0");
+    assertThat(caller.queryValue("SELECT count(*) FROM durable." + table)).isEqualTo("0");
   }
 
   private boolean run(String sql) throws SQLException {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the fence costs, counted on the wire. */
-class RoundTripTest extends HandoffScene {
+class RoundTripTest extends HandoffFixture {
 
   private WireProxy proxy;
 

@@ -24,7 +24,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * The savepoints of a call and those of the caller, set by hand, by jOOQ or by Spring, leave each
  * other alone.
  */
-class SavepointsTest extends HandoffScene {
+class SavepointsTest extends HandoffFixture {
 
   private static final String FAILURE = "rolled back on purpose";
 
@@ -49,7 +49,9 @@ class SavepointsTest extends HandoffScene {
 
     ending.reach(database, work, caller.connection(), operation);
 
-    assertThat(caller.ask("SELECT count(*) FROM app.ledger WHERE operation = '" + operation + "'"))
+    assertThat(
+            caller.queryValue(
+                "SELECT count(*) FROM app.ledger WHERE operation = '" + operation + "'"))
         .isEqualTo(ending.keepsWrites() ? "1" : "0");
     caller.execute("ROLLBACK TO SAVEPOINT " + savepoint);
     caller.execute("RELEASE SAVEPOINT " + savepoint);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The fence lends its Work's scope to the callback and gives the caller its own back, however the
  * call ends: a connection goes back to its pool without another tenant's scope on it.
  */
-class ScopeRestorationTest extends HandoffScene {
+class ScopeRestorationTest extends HandoffFixture {
 
   /** What the caller had set before the call. */
   enum Prior {

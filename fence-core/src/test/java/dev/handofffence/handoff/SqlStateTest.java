@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationSource;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * An error of PostgreSQL is not a refusal: it comes out as itself, SQLSTATE intact, and leaves a
  * usable transaction with the caller's scope and earlier writes.
  */
-class SqlStateTest extends HandoffScene {
+class SqlStateTest extends HandoffFixture {
 
   private static final String RAISE = "SET LOCAL app.raise = '%s'";
 
@@ -137,7 +137,7 @@ class SqlStateTest extends HandoffScene {
   private void assertFailsWhileARivalHoldsTheRows(String state) throws Exception {
     mark(caller.connection(), "waited " + state);
     caller.commit();
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.hold(work, EnumSet.allOf(Row.class));
       assertFails(state, () -> hand((tx, token) -> true, new CancellationSource().token()));
     }

@@ -14,10 +14,10 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.TransactionId;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.TransactionId;
+import dev.handofffence.internal.store.WorkId;
 import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -105,7 +105,7 @@ class TransactionOutcomesTest {
   @Test
   void idFromTheFuture_isNoLongerKnown() { // as after a restore
     TransactionId id = unknownTransaction(database.store(), (1L << 40) + 5_000);
-    assertThat(outcomes.outcomeOf(id)).isEqualTo(TransactionOutcome.NO_LONGER_KNOWN);
+    assertThat(outcomes.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
   }
 
   @Test
@@ -139,7 +139,7 @@ class TransactionOutcomesTest {
   }
 
   private static TransactionId prepare(CallerSession caller, String operation) throws Exception {
-    return HandoffScene.transactionOf(
+    return HandoffFixture.transactionOf(
         PermittedWork.create(database)
             .run(
                 fence ->

@@ -13,14 +13,14 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.fixture.Rival;
 import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.Invocation;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -42,7 +42,7 @@ import org.postgresql.jdbc.AutoSave;
  * What a fence cannot work with is refused by a fixed code, with no lock taken and the caller's
  * transaction as it was.
  */
-class UsageErrorTest extends HandoffScene {
+class UsageErrorTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
@@ -253,7 +253,7 @@ class UsageErrorTest extends HandoffScene {
 
   /** A rival holds every lock: a call that asks for one waits, and fails with 55P03 in the end. */
   private void assertRefusedBeforeAnyLock(String observed) throws Exception {
-    try (Rival rival = Rival.open(database)) {
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.holdEpoch();
       rival.holdScope(work);
       rival.hold(work, EnumSet.allOf(Row.class));
@@ -264,7 +264,7 @@ class UsageErrorTest extends HandoffScene {
   }
 
   private void assertStillUsable() throws Exception {
-    assertThat(caller.ask("SELECT 'usable'")).isEqualTo("usable");
+    assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
   }
 
   private static void assertTransactionRequired(ThrowingCallable call, String observed) {

@@ -18,22 +18,22 @@ enum WrongFact {
   SCHEMA_TOO_OLD(
       Problem.SCHEMA_TOO_OLD,
       Stage.STORE,
-      store("schema_version = 0, oldest_writer = 0, oldest_reader = 0")),
+      store("schema_version = 0, min_writer_version = 0, min_reader_version = 0")),
   SCHEMA_TOO_NEW(
-      Problem.SCHEMA_TOO_NEW, Stage.STORE, store("schema_version = 2, oldest_writer = 2")),
-  SCHEMA_INCONSISTENT(Problem.SCHEMA_INCONSISTENT, Stage.STORE, store("oldest_reader = 2")),
+      Problem.SCHEMA_TOO_NEW, Stage.STORE, store("schema_version = 2, min_writer_version = 2")),
+  SCHEMA_INCONSISTENT(Problem.SCHEMA_INCONSISTENT, Stage.STORE, store("min_reader_version = 2")),
   OTHER_STORE(Problem.STORE_MISMATCH, Stage.STORE, store("store_id = gen_random_uuid()")),
   OTHER_EPOCH(Problem.EPOCH_MISMATCH, Stage.STORE, store("active_epoch = gen_random_uuid()")),
-  SCOPE_ABSENT(
-      Problem.SCOPE_ABSENT,
+  SCOPE_NOT_FOUND(
+      Problem.SCOPE_NOT_FOUND,
       Stage.SCOPE,
       (database, work) ->
           database.unchecked(
               "DELETE FROM durable.scope WHERE scope_id = '" + work.scopeId() + "'")),
   SCOPE_DISABLED(Problem.SCOPE_DISABLED, Stage.SCOPE, (database, work) -> work.disableScope()),
-  WORK_ABSENT(Problem.WORK_ABSENT, Stage.WORK, (database, work) -> work.delete(Row.WORK)),
-  WORK_FAILED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "ended = 'failed'")),
-  WORK_CANCELED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "ended = 'canceled'")),
+  WORK_NOT_FOUND(Problem.WORK_NOT_FOUND, Stage.WORK, (database, work) -> work.delete(Row.WORK)),
+  WORK_FAILED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'failed'")),
+  WORK_CANCELED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'canceled'")),
   /** The dispatch row exists until the Work has ended. */
   WORK_SUCCEEDED(
       Problem.WORK_TERMINAL, Stage.DISPATCH, (database, work) -> work.delete(Row.DISPATCH)),
@@ -102,8 +102,8 @@ enum WrongFact {
           END IF;
         END $$;
         UPDATE durable.store
-        SET store_id = '%s', active_epoch = '%s', schema_version = 1, oldest_reader = 1,
-            oldest_writer = 1
+        SET store_id = '%s', active_epoch = '%s', schema_version = 1, min_reader_version = 1,
+            min_writer_version = 1
         """
             .formatted(database.store().storeId(), database.store().epoch()));
   }

@@ -18,17 +18,17 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
-import dev.handofffence.internal.administration.EpochChange;
-import dev.handofffence.internal.administration.StoreAdministration;
+import dev.handofffence.internal.admin.EpochChange;
+import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.identity.CommandId;
-import dev.handofffence.internal.identity.IdempotencyKey;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.CommandId;
+import dev.handofffence.internal.store.IdempotencyKey;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -163,8 +163,9 @@ class SecretsTest {
                 }))
         .run(RunLimits.of(1));
     WorkOperator operator = WorkOperator.of(database.operator());
-    Decision decision = Decision.because("hush reason").by("hush actor").id("hush-cancel");
-    WorkFilter only = WorkFilter.key("hush-key").scope(SCOPE.value());
+    AuditInfo decision =
+        AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
+    WorkFilter only = WorkFilter.byKey("hush-key").withScope(SCOPE.value());
     assertDone(operator.cancel(only, decision));
     WorkDetails details = operator.details(operator.list(only, 1).get(0));
     values.addAll(
@@ -172,7 +173,7 @@ class SecretsTest {
             request(SEND),
             decision,
             only,
-            only.contract("hush").code("hush"),
+            only.withContract("hush").withCode("hush"),
             EpochChange.of(UUID.randomUUID(), "hush", "hush"),
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
@@ -183,7 +184,7 @@ class SecretsTest {
             details.work(),
             details.permits(),
             details.history(),
-            operator.tenants(),
+            operator.scopes(),
             operator.counts(),
             operator.workers(),
             operator.content(details.work()).orElseThrow()));
@@ -198,14 +199,14 @@ class SecretsTest {
     assertSilent(() -> ScopeId.of(long201));
     assertSilent(() -> CommandId.of("hush hush"));
     assertSilent(() -> IdempotencyKey.of("hush/hush"));
-    assertSilent(() -> Decision.because("hush").by(long201));
-    assertSilent(() -> Decision.because("hush").id("hush hush"));
-    assertSilent(() -> WorkFilter.key("hush/hush"));
+    assertSilent(() -> AuditInfo.reason("hush").actor(long201));
+    assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
+    assertSilent(() -> WorkFilter.byKey("hush/hush"));
     assertSilent(() -> definition("hush hush", PayloadCodecs.text()));
     assertSilent(() -> EpochChange.of(UUID.randomUUID(), long201, "hush"));
     assertSilent(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
-    assertSilent(() -> queue().acceptNow(request(definition(new FailingCodec()))));
+    assertSilent(() -> queue().enqueueAndCommit(request(definition(new FailingCodec()))));
   }
 
   private static void assertSilent(ThrowingCallable call) {
@@ -230,11 +231,14 @@ class SecretsTest {
   private void run(
       WorkContract<String, String> contract, Body<String, String> executors, Executor executor) {
     accept(SEND);
-    builder().executor(executor).register(Body.executor(contract, executors)).run(RunLimits.of(1));
+    builder()
+        .threadPool(executor)
+        .register(Body.executor(contract, executors))
+        .run(RunLimits.of(1));
   }
 
   private WorkId accept(WorkContract<String, String> contract) {
-    return new WorkId(queue().acceptNow(request(contract)).workId());
+    return new WorkId(queue().enqueueAndCommit(request(contract)).workId());
   }
 
   private WorkQueue queue() {
@@ -256,7 +260,7 @@ class SecretsTest {
   private WorkerBuilder builder(DataSource runtime) {
     StoreIdentity store = database.store();
     return new WorkerBuilder(
-            WorkQueue.builder(runtime).store(store.storeId()).epoch(store.epoch()).build())
+            WorkQueue.builder(runtime).storeId(store.storeId()).epoch(store.epoch()).build())
         .dispatcher(database.dispatcher());
   }
 

@@ -9,7 +9,7 @@ enum Exit {
   RETRY("reports that nothing was sent, and to try again", Permit.NO_EFFECT, false),
   NO_EFFECT("reports that nothing was sent and nothing will be", Permit.NO_EFFECT, false),
   /** Permitted and never begun, for want of a place. */
-  HANDED_BACK("hands back what it has not started", Permit.NO_EFFECT, true),
+  CLAIM_RELEASED("hands back what it has not started", Permit.NO_EFFECT, true),
   /** Permitted and not begun, since an earlier attempt still runs in the same worker. */
   POSTPONED("hands back what still runs here", Permit.NO_EFFECT, true),
   /** The worker cannot read the payload or build the executor. */

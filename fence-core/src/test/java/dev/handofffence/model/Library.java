@@ -10,24 +10,24 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.dispatch.Lane;
-import dev.handofffence.internal.dispatch.LaneStart;
+import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.LostLease;
 import dev.handofffence.internal.dispatch.LostLeases;
-import dev.handofffence.internal.dispatch.Next;
-import dev.handofffence.internal.dispatch.Report;
-import dev.handofffence.internal.dispatch.TakenWork;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.model.Tables.Dispatch;
-import dev.handofffence.operator.Decided;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.sql.Connection;
@@ -40,7 +40,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Does each {@link Act} with the statements of the library, on a real server. */
+/** Does each {@link Action} with the statements of the library, on a real server. */
 final class Library implements AutoCloseable {
 
   /** A Work, alone in its scope. */
@@ -75,9 +75,9 @@ final class Library implements AutoCloseable {
     definition =
         Store.definition(
                 ProviderSafety.valueOf(contract.safety().name()),
-                RetryPolicy.attempts(contract.attempts()))
+                RetryPolicy.maxAttempts(contract.attempts()))
             .timeout(LONG.multipliedBy(2))
-            .lease(LONG);
+            .leaseDuration(LONG);
     runtime = store.database.runtime().getConnection();
     operators = new SingleConnectionDataSource(store.database.operator().getConnection(), true);
     leases = new Leases(identity, owner);
@@ -88,7 +88,7 @@ final class Library implements AutoCloseable {
   Subject accept() {
     ScopeId scope = newScope();
     return new Subject(
-        scope, store.accept(scope, definition, request -> request.deadline(FAR_AWAY)));
+        scope, store.enqueue(scope, definition, request -> request.deadline(FAR_AWAY)));
   }
 
   private ScopeId newScope() {
@@ -113,13 +113,13 @@ final class Library implements AutoCloseable {
 
   /** Returns the rows of a Work in the words of {@link Tables#toString}. */
   String read(Subject work) {
-    return store.database.ask(
+    return store.database.queryValue(
         """
         SELECT concat_ws(' ',
             CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
                     'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost, 'declined', d.declined,
                     'old', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
-                    'doubt', d.in_doubt::text)
+                    'doubt', d.ambiguous::text)
                  WHEN w.ended IS NOT NULL THEN concat_ws(' ', w.ended, 'revision', w.revision)
                  ELSE 'succeeded' END,
             (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)
@@ -136,7 +136,7 @@ final class Library implements AutoCloseable {
    *
    * @param t what the model knows about the Work before
    */
-  String perform(Act act, Subject work, Tables t) throws Exception {
+  String perform(Action act, Subject work, Tables t) throws Exception {
     if (act.exit != null) {
       return end(report(work, t.generation, act.exit));
     }
@@ -148,22 +148,22 @@ final class Library implements AutoCloseable {
         return handOff(claim(work, t.lastPermit()));
       }
       case REPORT_LATE -> {
-        return text(leases.endAlone(runtime, report(work, t.lastPermit(), Exit.RETRY), PATIENCE));
+        return text(leases.finishOne(runtime, report(work, t.lastPermit(), Exit.RETRY), PATIENCE));
       }
       case SETTLE_OVERDUE -> {
         LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
         return text(lostLeases.settle(runtime, List.of(lease)).get(0));
       }
       case RELEASE_SCOPE -> {
-        Decided released = operator.release(ofScope(work), false, TICKET);
+        CommandResult released = operator.release(ofScope(work), false, TICKET);
         return answer(released, Long.toString(released.changed()));
       }
       case DISABLE_SCOPE -> {
-        return Long.toString(operator.disable(work.scope.value(), TICKET));
+        return Long.toString(operator.disableScope(work.scope.value(), TICKET));
       }
       case ROTATE_EPOCH -> {
         store.change("dispatch", work.id, "epoch_no = epoch_no - 1");
-        store.change("work", work.id, "ended_at = '2000-01-01'");
+        store.change("work", work.id, "finished_at = '2000-01-01'");
       }
       case DEADLINE_PASSES -> store.passDeadline(work.id);
       case LEASE_ENDS -> {}
@@ -171,7 +171,7 @@ final class Library implements AutoCloseable {
         return answer(decide(act, work, t), read(work).split(" ", 2)[0]);
       }
     }
-    if (t.dispatch == Dispatch.LEASED && act != Act.ROTATE_EPOCH) {
+    if (t.dispatch == Dispatch.LEASED && act != Action.ROTATE_EPOCH) {
       store.expireLease(work.id);
     }
     return "";
@@ -179,12 +179,13 @@ final class Library implements AutoCloseable {
 
   private String take(Subject work) throws SQLException {
     store.makeDue(work.id);
-    long contract = Long.parseLong(store.database.ask("SELECT contract_key FROM durable.contract"));
-    Lane lane = new Lane(contract, work.scopeKey(), (short) 4);
-    List<TakenWork> taken =
-        leases.take(runtime, List.of(new LaneStart(lane, LaneStart.FIRST)), 5, 5);
+    long contract =
+        Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
+    Partition lane = new Partition(contract, work.scopeKey(), (short) 4);
+    List<ClaimedWork> taken =
+        leases.claim(runtime, List.of(new PartitionCursor(lane, PartitionCursor.FIRST)), 5, 5);
     if (taken.isEmpty()) {
-      return Act.NOTHING;
+      return Action.NOTHING;
     }
     Claim claim = taken.get(0).claim();
     return "claim %d, attempt %d".formatted(claim.leaseGeneration(), claim.attempt());
@@ -207,35 +208,35 @@ final class Library implements AutoCloseable {
                       .execute(runtime, (connection, token) -> true, CancellationToken.none()));
       return result instanceof Failure<?> refused
           ? refused.problem().name().toLowerCase(Locale.ROOT)
-          : Act.PREPARED;
+          : Action.PREPARED;
     } finally {
       runtime.rollback();
       runtime.setAutoCommit(true);
     }
   }
 
-  private Report report(Subject work, int generation, Exit exit) {
+  private AttemptOutcome report(Subject work, int generation, Exit exit) {
     Claim claim = claim(work, generation);
     return exit == Exit.SUCCEEDED
-        ? Report.succeeded(claim, new byte[] {1})
-        : Report.of(
+        ? AttemptOutcome.succeeded(claim, new byte[] {1})
+        : AttemptOutcome.of(
             claim,
             dev.handofffence.internal.dispatch.Exit.valueOf(exit.name()),
             "report-" + reports++);
   }
 
   /** Alone, when the batch leaves it out. */
-  private String end(Report report) throws SQLException {
-    Next next = leases.end(runtime, List.of(report)).get(0);
-    return text(next == null ? leases.endAlone(runtime, report, PATIENCE) : next);
+  private String end(AttemptOutcome report) throws SQLException {
+    NextState next = leases.finish(runtime, List.of(report)).get(0);
+    return text(next == null ? leases.finishOne(runtime, report, PATIENCE) : next);
   }
 
-  private Decided decide(Act act, Subject work, Tables t) {
+  private CommandResult decide(Action act, Subject work, Tables t) {
     WorkFilter only = about(work.scope, work.id);
     WorkFilter onRevision = only.withRevision(t.revision);
     return switch (act) {
       case CANCEL -> operator.cancel(only, TICKET);
-      case RUN_AGAIN -> operator.runNow(onRevision, TICKET);
+      case RUN_AGAIN -> operator.retry(onRevision, TICKET);
       case RELEASE -> operator.release(onRevision, true, TICKET);
       case PROVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
       case PROVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
@@ -244,15 +245,15 @@ final class Library implements AutoCloseable {
   }
 
   private static WorkFilter ofScope(Subject work) {
-    return WorkFilter.all().scope(work.scope.value());
+    return WorkFilter.all().withScope(work.scope.value());
   }
 
-  private static String answer(Decided decided, String done) {
-    return decided.refused().isEmpty() ? done : Act.REFUSED;
+  private static String answer(CommandResult decided, String done) {
+    return decided.refused().isEmpty() ? done : Action.REFUSED;
   }
 
-  private static String text(@Nullable Next next) {
-    return next == null ? Act.NOTHING : next.name().toLowerCase(Locale.ROOT);
+  private static String text(@Nullable NextState next) {
+    return next == null ? Action.NOTHING : next.name().toLowerCase(Locale.ROOT);
   }
 
   @Override

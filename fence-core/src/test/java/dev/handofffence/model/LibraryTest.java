@@ -26,7 +26,7 @@ class LibraryTest {
   private static final long SEED = Long.getLong("model.seed", System.nanoTime());
 
   /** A Work of the model and one of the library that have had the same history. */
-  private record Pair(Tables tables, Subject work, List<Act> history) {}
+  private record Pair(Tables tables, Subject work, List<Action> history) {}
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
@@ -39,7 +39,7 @@ class LibraryTest {
       pairs.add(accept(library, transitions));
       while (!pairs.isEmpty()) {
         Pair from = pairs.remove();
-        for (Act act : possible(from.tables)) {
+        for (Action act : possible(from.tables)) {
           Pair to = new Pair(from.tables.copy(), library.copy(from.work), with(from.history, act));
           perform(act, to, library, transitions);
           if (to.history.size() < STEPS && reached.add(to.tables.situation())) {
@@ -59,8 +59,8 @@ class LibraryTest {
     try (Library library = new Library(contract)) {
       Pair pair = accept(library, transitions);
       for (int i = 0; i < LONG; i++) {
-        List<Act> acts = possible(pair.tables);
-        Act act = acts.get(random.nextInt(acts.size()));
+        List<Action> acts = possible(pair.tables);
+        Action act = acts.get(random.nextInt(acts.size()));
         pair = new Pair(pair.tables, pair.work, with(pair.history, act));
         try {
           perform(act, pair, library, transitions);
@@ -80,17 +80,17 @@ class LibraryTest {
     return new Pair(tables, library.accept(), List.of());
   }
 
-  private static List<Act> possible(Tables tables) {
-    return EnumSet.allOf(Act.class).stream().filter(act -> act.isPossible(tables)).toList();
+  private static List<Action> possible(Tables tables) {
+    return EnumSet.allOf(Action.class).stream().filter(act -> act.isPossible(tables)).toList();
   }
 
-  private static List<Act> with(List<Act> history, Act act) {
-    List<Act> longer = new ArrayList<>(history);
+  private static List<Action> with(List<Action> history, Action act) {
+    List<Action> longer = new ArrayList<>(history);
     longer.add(act);
     return longer;
   }
 
-  private static void perform(Act act, Pair pair, Library library, Transitions transitions)
+  private static void perform(Action act, Pair pair, Library library, Transitions transitions)
       throws Exception {
     String before = pair.tables.toString();
     String answer = library.perform(act, pair.work, pair.tables.copy());

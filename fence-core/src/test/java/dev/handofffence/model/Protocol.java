@@ -8,21 +8,21 @@ import java.util.Set;
 final class Protocol {
 
   private final Locking locking;
-  private final List<Moves> moves;
+  private final List<Steps> moves;
 
-  Protocol(Setup setup, Set<Rule> rules, Moves.Sink sink) {
+  Protocol(Setup setup, Set<Rule> rules, Steps.Sink sink) {
     locking = new Locking(rules);
     moves =
         List.of(
             new Workers(setup, rules, locking, sink),
-            new People(setup, rules, locking, sink),
+            new Operators(setup, rules, locking, sink),
             new World(setup, rules, locking, sink));
   }
 
   /** Tells every move that is possible in a state. */
   void from(State state) {
     locking.reset();
-    for (Moves some : moves) {
+    for (Steps some : moves) {
       some.from(state);
     }
   }

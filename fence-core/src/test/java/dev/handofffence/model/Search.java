@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Visits every state that can be reached, the nearest first: the history that it finds is a
  * shortest one.
  */
-final class Search implements Moves.Sink {
+final class Search implements Steps.Sink {
 
   /**
    * What was found.
@@ -21,7 +21,7 @@ final class Search implements Moves.Sink {
    * @param broken the promise that can be broken; null when every promise holds
    * @param history the moves that break it
    */
-  record Result(int states, @Nullable Promise broken, List<String> history) {
+  record Result(int states, @Nullable Invariant broken, List<String> history) {
 
     @Override
     public String toString() {
@@ -35,7 +35,7 @@ final class Search implements Moves.Sink {
 
     String by(boolean workersAreExchanged) {
       boolean isWorker = actor >= 0 && actor < State.WORKERS;
-      return actor == Moves.WORLD
+      return actor == Steps.WORLD
           ? move
           : NAMES[isWorker && workersAreExchanged ? 1 - actor : actor] + " " + move;
     }
@@ -60,7 +60,7 @@ final class Search implements Moves.Sink {
   private int moveCount;
 
   private int current;
-  private @Nullable Promise broken;
+  private @Nullable Invariant broken;
 
   /** The move that breaks the promise; null when the last state does. */
   private @Nullable Told breaking;
@@ -95,20 +95,20 @@ final class Search implements Moves.Sink {
       read(current, from);
       protocol.from(from);
       if (broken == null && protocol.canDeadlock()) {
-        broken = Promise.NO_DEADLOCK;
+        broken = Invariant.NO_DEADLOCK;
       }
     }
     firstMove[current] = moveCount;
     int last = current - 1;
     if (broken == null) {
       last = withoutEnd();
-      broken = last < 0 ? null : Promise.END_STAYS_POSSIBLE;
+      broken = last < 0 ? null : Invariant.END_STAYS_POSSIBLE;
     }
     return new Result(count, broken, broken == null ? List.of() : history(last));
   }
 
   @Override
-  public void take(int actor, String what, String how, Moves.Change change) {
+  public void take(int actor, String what, String how, Steps.Change change) {
     if (broken != null && wanted == null) {
       return;
     }
@@ -121,7 +121,7 @@ final class Search implements Moves.Sink {
       }
       return;
     }
-    broken = to.broken == null ? Promise.brokenIn(to) : to.broken;
+    broken = to.broken == null ? Invariant.brokenIn(to) : to.broken;
     if (broken != null) {
       breaking = new Told(actor, what + how, false);
       return;

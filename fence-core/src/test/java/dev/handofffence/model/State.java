@@ -46,7 +46,7 @@ final class State {
   int faultsLeft;
 
   /** What the last move has broken; not part of the state. */
-  @Nullable Promise broken;
+  @Nullable Invariant broken;
 
   private final Bits bits = new Bits();
 
@@ -123,7 +123,7 @@ final class State {
   }
 
   /** Breaks a promise, unless something holds. */
-  void expect(boolean holds, Promise promise) {
+  void expect(boolean holds, Invariant promise) {
     if (!holds && broken == null) {
       broken = promise;
     }

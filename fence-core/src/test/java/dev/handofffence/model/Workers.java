@@ -7,7 +7,7 @@ import dev.handofffence.model.Tables.Permit;
 import java.util.Set;
 
 /** What workers and their executors do (sections 4 to 6 of the protocol). */
-final class Workers extends Moves {
+final class Workers extends Steps {
 
   Workers(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
     super(setup, rules, locking, sink);
@@ -42,14 +42,14 @@ final class Workers extends Moves {
         "takes the Work",
         isOurs && transitions.mayTake(s.now, s.actors[i].epoch) && s.now.hasClaimsLeft(),
         (n, self) -> {
-          n.expect(self.epoch == n.now.epoch, Promise.OLD_EPOCH_WRITES_NOTHING);
-          n.expect(!n.toldCanceled, Promise.CANCELED_IS_NOT_TAKEN);
-          n.expect(!n.now.deadlinePassed, Promise.TAKEN_IN_TIME);
+          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          n.expect(!n.toldCanceled, Invariant.CANCELED_IS_NOT_TAKEN);
+          n.expect(!n.now.deadlinePassed, Invariant.TAKEN_IN_TIME);
           transitions.take(n.now);
         },
         (n, self) -> {
           int given = 1 << n.now.generation;
-          n.expect((n.toldGenerations & given) == 0, Promise.GENERATION_IS_USED_ONCE);
+          n.expect((n.toldGenerations & given) == 0, Invariant.GENERATION_IS_USED_ONCE);
           n.toldGenerations |= given;
           claims(self, n.now.generation);
         },
@@ -72,7 +72,7 @@ final class Workers extends Moves {
         "settles the Work, which is overdue",
         isOurs(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
         (n, self) -> {
-          n.expect(self.epoch == n.now.epoch, Promise.OLD_EPOCH_WRITES_NOTHING);
+          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           transitions.settleOverdue(n.now);
         });
   }
@@ -108,7 +108,7 @@ final class Workers extends Moves {
         Transaction.HANDOFF,
         "commits its handoff",
         (n, self) -> {
-          n.expect(n.now.allowsEffect(self), Promise.HANDOFF_IS_CURRENT);
+          n.expect(n.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
           n.now.ledger |= 1 << self.generation;
         },
         runs(Step.PREPARED),
@@ -139,11 +139,11 @@ final class Workers extends Moves {
     // A restored store has forgotten what an older epoch did.
     if (self.epoch == n.now.epoch || !n.isRestored) {
       Permit permit = n.now.permits[self.generation];
-      n.expect(permit != Permit.ABSENT, Promise.PERMIT_BEFORE_EFFECT);
-      n.expect(permit != Permit.NO_EFFECT, Promise.NO_EFFECT_IS_TRUE);
-      n.expect(n.now.isInLedger(self) || !setup.has(Part.FENCE), Promise.COMMITTED_IS_TRUE);
+      n.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
+      n.expect(permit != Permit.NO_EFFECT, Invariant.NO_EFFECT_IS_TRUE);
+      n.expect(n.now.isInLedger(self) || !setup.has(Part.FENCE), Invariant.COMMITTED_IS_TRUE);
     }
-    n.expect(n.effects == 0 || setup.contract().repeats(), Promise.NO_SECOND_EFFECT);
+    n.expect(n.effects == 0 || setup.contract().repeats(), Invariant.NO_SECOND_EFFECT);
     n.effects = Math.min(2, n.effects + 1);
     ends(exit).on(n, self);
   }
@@ -205,9 +205,9 @@ final class Workers extends Moves {
     transact(
         i,
         Transaction.HAND_BACK,
-        Exit.HANDED_BACK.text,
+        Exit.CLAIM_RELEASED.text,
         isAllowed,
-        (n, self) -> end(n, self, Exit.HANDED_BACK),
+        (n, self) -> end(n, self, Exit.CLAIM_RELEASED),
         after,
         after);
     transact(
@@ -224,9 +224,9 @@ final class Workers extends Moves {
   }
 
   private void end(State n, Actor self, Exit exit) {
-    n.expect(n.now.isLeasedTo(self), Promise.LATE_CHANGES_NOTHING);
+    n.expect(n.now.isLeasedTo(self), Invariant.LATE_CHANGES_NOTHING);
     transitions.end(n.now, exit);
-    n.expect(!n.now.hasSucceeded() || !n.now.deadlinePassed, Promise.SUCCEEDED_IN_TIME);
+    n.expect(!n.now.hasSucceeded() || !n.now.deadlinePassed, Invariant.SUCCEEDED_IN_TIME);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */

@@ -8,7 +8,7 @@ import dev.handofffence.model.Tables.Work;
 import java.util.Set;
 
 /** What happens to everybody: time, crashes, and a store from a backup. */
-final class World extends Moves {
+final class World extends Steps {
 
   World(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
     super(setup, rules, locking, sink);

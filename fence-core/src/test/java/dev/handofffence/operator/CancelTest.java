@@ -20,13 +20,13 @@ import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.Next;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.operator.Cancellation;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,13 +47,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Cancelling at every state, by an operator and by the application. */
 class CancelTest {
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -67,8 +67,8 @@ class CancelTest {
     "READY_IN_DOUBT, PROVIDER_KEYED, suspended/ambiguous_outcome, cancel:ambiguous_outcome",
     "LEASED, MANUAL_RESOLUTION, leased, cancel:leased",
     "LEASED_IN_DOUBT, IDEMPOTENT, leased, cancel:leased",
-    "SUSPENDED_IN_DOUBT, RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, cancel:reconciliation_required",
-    "SUSPENDED_IN_DOUBT, MANUAL_RESOLUTION, suspended/manual_resolution, cancel:manual_resolution",
+    "SUSPENDED_AMBIGUOUS, RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, cancel:reconciliation_required",
+    "SUSPENDED_AMBIGUOUS, MANUAL_RESOLUTION, suspended/manual_resolution, cancel:manual_resolution",
     "SUSPENDED_FOR_CONTRACT, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
   })
   void cancel_endsWhatCannotHaveHadAnEffectAndRequestsTheRest(
@@ -108,7 +108,7 @@ class CancelTest {
     Claim claim = scene.lease(scope, work);
     assertDone(scene.cancel(scope, work));
 
-    assertThat(scene.end(claim, Exit.RETRY)).isEqualTo(Next.CANCELED);
+    assertThat(scene.end(claim, Exit.RETRY)).isEqualTo(NextState.CANCELED);
 
     assertThat(scene.store.state(work)).isEqualTo("canceled");
   }
@@ -131,9 +131,9 @@ class CancelTest {
                 PayloadCodecs.text(),
                 PayloadCodecs.text(),
                 ProviderSafety.PROVIDER_KEYED)
-            .retry(Store.MUCH_LATER)
+            .retryPolicy(Store.MUCH_LATER)
             .timeout(Duration.ofMinutes(1))
-            .lease(Duration.ofSeconds(10));
+            .leaseDuration(Duration.ofSeconds(10));
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch fired = new CountDownLatch(1);
     WorkerBuilder worker =
@@ -143,7 +143,7 @@ class CancelTest {
               var unused = work.cancellation().onCancel(fired::countDown);
               running.countDown();
               fired.await(300, TimeUnit.SECONDS);
-              return WorkExit.retryBeforeEffect("cancelled");
+              return WorkExit.retryBeforeEffect("canceled");
             });
     WorkId work = scene.store.write(scope, definition);
     CompletableFuture<?> pass = Background.run(() -> worker.run(RunLimits.of(1)));
@@ -168,7 +168,7 @@ class CancelTest {
                   application.connection(),
                   (Connection transaction, dev.handofffence.CancellationToken token) -> true,
                   dev.handofffence.CancellationToken.none()));
-      CompletableFuture<Decided> cancel =
+      CompletableFuture<CommandResult> cancel =
           Background.supply(() -> scene.cancel(claim.scope(), claim.workId()));
 
       Waits.untilBlockedBy(scene.store.database, application.backend());
@@ -206,7 +206,7 @@ class CancelTest {
       DSLContext transaction = DSL.using(application.connection(), SQLDialect.POSTGRES);
 
       WorkQueue queue = scene.store.queue().scope(scope.value()).in(transaction.configuration());
-      var contract = OperatorScene.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+      var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
 
       assertThat(queue.cancel(contract, work.toString()).orElseThrow().state())
           .isEqualTo(WorkState.CANCELED);
@@ -227,7 +227,7 @@ class CancelTest {
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101")
           .hasMessageContaining("read-only");
-      assertThat(application.ask("SELECT 1")).isEqualTo("1");
+      assertThat(application.queryValue("SELECT 1")).isEqualTo("1");
     }
   }
 
@@ -240,10 +240,10 @@ class CancelTest {
       assertRefused(
           cancellation().cancel(application.connection(), scope, work), Problem.WORK_TERMINAL);
 
-      assertThat(application.ask("SELECT x FROM before")).isEqualTo("1");
+      assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
       assertThat(application.scopes()).isEmpty();
       assertThat(
-              scene.store.database.ask(
+              scene.store.database.queryValue(
                   "SELECT work_id FROM durable.work WHERE work_id = '%s' FOR UPDATE NOWAIT"
                       .formatted(work)))
           .isEqualTo(work.toString());
@@ -255,7 +255,7 @@ class CancelTest {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession holder = CallerSession.open(scene.store.database);
         CallerSession application = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorScene.show(scope));
+      holder.execute(OperatorFixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       application.execute("SET LOCAL lock_timeout = '100ms'");
 
@@ -264,8 +264,8 @@ class CancelTest {
               FenceException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.COMMAND_IN_PROGRESS));
 
-      assertThat(application.ask("SELECT 1")).isEqualTo("1");
-      assertThat(application.ask("SHOW lock_timeout")).isEqualTo("100ms");
+      assertThat(application.queryValue("SELECT 1")).isEqualTo("1");
+      assertThat(application.queryValue("SHOW lock_timeout")).isEqualTo("100ms");
     }
   }
 

@@ -17,12 +17,12 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.Cancellation;
-import dev.handofffence.internal.operator.UnclearWork;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,13 +39,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Decisions are what their id says: repeated, conflicting, stale, or raced. */
 class CommandIdentityTest {
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -72,8 +72,9 @@ class CommandIdentityTest {
 
   @Test
   void repeatedCommand_isAnsweredWithTheFirstOutcome() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Decision decision = TICKET.id("INC-1");
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    AuditInfo decision = TICKET.commandId("INC-1");
     assertDone(scene.operator().resolve(about(scope, work), Evidence.notApplied(), decision));
     String before = scene.store.everythingOf(work);
 
@@ -85,42 +86,46 @@ class CommandIdentityTest {
   /** As when two workers ask the provider at a time. */
   @Test
   void repeatedAnswerOfAReconciler_isNotRefused() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     var contract =
-        OperatorScene.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
-    UnclearWork asked = scene.ask(scope, work);
+        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+    AmbiguousWork asked = scene.ask(scope, work);
     assertDone(scene.reconcile(asked, contract, Evidence.notApplied()));
     String before = scene.store.everythingOf(work);
 
     assertThat(scene.reconcile(asked, contract, Evidence.notApplied()).refused()).isEmpty();
     assertRefused(
-        scene.reconcile(asked, contract, Evidence.applied("sent")), Problem.COMMAND_CONFLICT);
+        scene.reconcile(asked, contract, Evidence.applied("sent")), Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(scene.store.everythingOf(work)).isEqualTo(before);
   }
 
-  static Stream<Decision> otherContents() {
-    return Stream.of(TICKET.by("someone else"), Decision.because("another reason").by("olga"));
+  static Stream<AuditInfo> otherContents() {
+    return Stream.of(
+        TICKET.actor("someone else"), AuditInfo.reason("another reason").actor("olga"));
   }
 
   @ParameterizedTest
   @MethodSource("otherContents")
-  void sameIdWithOtherContent_isAConflict(Decision other) {
+  void sameIdWithOtherContent_isAConflict(AuditInfo other) {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(scene.operator().cancel(about(scope, work), TICKET.id("INC-2")));
+    assertDone(scene.operator().cancel(about(scope, work), TICKET.commandId("INC-2")));
     String before = scene.store.everythingOf(work);
 
     assertRefused(
-        scene.operator().cancel(about(scope, work), other.id("INC-2")), Problem.COMMAND_CONFLICT);
+        scene.operator().cancel(about(scope, work), other.commandId("INC-2")),
+        Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(scene.store.everythingOf(work)).isEqualTo(before);
   }
 
   @Test
   void sameIdForAnotherKindOrEvidence_isAConflict() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkFilter only = about(scope, work);
-    Decision decision = TICKET.id("INC-3");
+    AuditInfo decision = TICKET.commandId("INC-3");
     WorkOperator operator = scene.operator();
     assertDone(operator.resolve(only, Evidence.notApplied(), decision));
 
@@ -129,14 +134,14 @@ class CommandIdentityTest {
                 operator.resolve(only, Evidence.applied(null), decision),
                 operator.resolve(only, Evidence.applied("sent"), decision),
                 operator.release(only, true, decision),
-                operator.runNow(only, decision),
+                operator.retry(only, decision),
                 operator.cancel(only, decision)))
-        .allSatisfy(answer -> assertRefused(answer, Problem.COMMAND_CONFLICT));
+        .allSatisfy(answer -> assertRefused(answer, Problem.IDEMPOTENCY_CONFLICT));
   }
 
   @Test
   void sameIdInAnotherScope_isAnotherCommand() {
-    Decision decision = TICKET.id("INC-4");
+    AuditInfo decision = TICKET.commandId("INC-4");
 
     for (ScopeId each : List.of(scope, Store.newScope())) {
       WorkId work = scene.ready(each, ProviderSafety.PROVIDER_KEYED);
@@ -147,23 +152,23 @@ class CommandIdentityTest {
 
   @Test
   void staleRevision_isRefused() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     WorkFilter stale = about(scope, work).withRevision(scene.revision(scope, work));
     assertDone(scene.resolve(scope, work, Evidence.notApplied()));
     String before = scene.store.everythingOf(work);
 
-    assertRefused(scene.operator().runNow(stale, TICKET), Problem.REVISION_CONFLICT);
+    assertRefused(scene.operator().retry(stale, TICKET), Problem.REVISION_CONFLICT);
 
     assertThat(scene.store.everythingOf(work)).isEqualTo(before);
   }
 
   @Test
   void refusedCommand_mayBeRepeatedWithItsId() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
-    Decision decision = TICKET.id("INC-5");
+    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    AuditInfo decision = TICKET.commandId("INC-5");
     assertRefused(
         scene.operator().resolve(about(scope, work), Evidence.applied(null), decision),
-        Problem.PROOF_REQUIRED);
+        Problem.EVIDENCE_REQUIRED);
 
     assertDone(scene.operator().resolve(about(scope, work), Evidence.applied("x"), decision));
 
@@ -173,10 +178,10 @@ class CommandIdentityTest {
   @Test
   void concurrentRepetition_waitsAndIsAnsweredAsOne() throws Exception {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    Decision decision = TICKET.id("INC-6");
-    List<CompletableFuture<Decided>> racers = new ArrayList<>();
+    AuditInfo decision = TICKET.commandId("INC-6");
+    List<CompletableFuture<CommandResult>> racers = new ArrayList<>();
     try (CallerSession holder = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorScene.show(scope));
+      holder.execute(OperatorFixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       for (int i = 0; i < 4; i++) {
         racers.add(Background.supply(() -> scene.operator().cancel(about(scope, work), decision)));
@@ -185,7 +190,7 @@ class CommandIdentityTest {
       holder.commit();
     }
 
-    for (CompletableFuture<Decided> racer : racers) {
+    for (CompletableFuture<CommandResult> racer : racers) {
       assertDone(racer.get(300, TimeUnit.SECONDS));
     }
 
@@ -196,11 +201,11 @@ class CommandIdentityTest {
   void sameIdForTwoWorksAtOnce_isOneDecisionAboutBoth() throws Exception {
     WorkId one = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     WorkId two = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    Decision decision = TICKET.id("INC-7");
+    AuditInfo decision = TICKET.commandId("INC-7");
     try (CallerSession holder = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorScene.show(scope));
+      holder.execute(OperatorFixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + one + "' FOR NO KEY UPDATE");
-      CompletableFuture<Decided> first =
+      CompletableFuture<CommandResult> first =
           Background.supply(() -> scene.operator().cancel(about(scope, one), decision));
       Waits.untilBlockedBy(scene.store.database, holder.backend());
 

@@ -9,10 +9,10 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
@@ -22,13 +22,13 @@ import org.junit.jupiter.api.Test;
 /** A decision is judged on what is there when its locks are held, not when it was sent. */
 class DecisionRacesTest {
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -41,7 +41,7 @@ class DecisionRacesTest {
   void workThatIsTakenMeanwhile_isNotCanceled() throws Exception {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    Decided decided =
+    CommandResult decided =
         whileItWaitsFor(
             """
             INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, lease_owner, granted_at)
@@ -64,12 +64,12 @@ class DecisionRacesTest {
   void workOfAScopeThatIsDisabledMeanwhile_isNotRetried() throws Exception {
     WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
-    Decided decided =
+    CommandResult decided =
         whileItWaitsFor(
             "UPDATE durable.scope SET disabled_at = clock_timestamp(), disabled_by = 'olga',"
                 + " disable_reason = 'left' WHERE scope_key = "
                 + ScopeKey.of(scope),
-            () -> scene.runNow(scope, work));
+            () -> scene.retry(scope, work));
 
     assertRefused(decided, Problem.SCOPE_DISABLED);
     assertThat(scene.store.state(work)).isEqualTo("failed");
@@ -80,10 +80,10 @@ class DecisionRacesTest {
   void workThatChangedMeanwhile_isLeftAlone() throws Exception {
     WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
-    Decided decided =
+    CommandResult decided =
         whileItWaitsFor(
             "UPDATE durable.work SET revision = revision + 1 WHERE work_id = '" + work + "'",
-            () -> scene.runNow(scope, work));
+            () -> scene.retry(scope, work));
 
     assertRefused(decided, Problem.REVISION_CONFLICT);
   }

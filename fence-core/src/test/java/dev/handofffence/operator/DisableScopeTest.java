@@ -23,13 +23,13 @@ import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.Next;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.operator.Disabling;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.operator.ScopeDisabler;
 import dev.handofffence.internal.operator.WhoAndWhy;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -50,17 +50,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Disabling a tenant: at every state of its Work, whole, at once, under load, and for good. */
 class DisableScopeTest {
 
-  private static final Decision BANKRUPT = Decision.because("bankrupt").by("olga");
+  private static final AuditInfo BANKRUPT = AuditInfo.reason("bankrupt").actor("olga");
   private static final WorkContract<String, String> CONTRACT =
-      OperatorScene.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -82,7 +82,7 @@ class DisableScopeTest {
     WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     long revision = scene.revision(scope, work);
 
-    assertThat(scene.operator().disable(scope.value(), BANKRUPT)).isEqualTo(suspended);
+    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isEqualTo(suspended);
 
     assertThat(scene.store.state(work)).isEqualTo(state);
     assertThat(scene.store.permits(work)).isEqualTo(permits);
@@ -91,7 +91,7 @@ class DisableScopeTest {
       assertThat(scene.store.history(work)).endsWith("disable_scope:scope_disabled");
     }
     assertThat(
-            scene.store.database.ask(
+            scene.store.database.queryValue(
                 "SELECT disabled_by || ' ' || disable_reason FROM durable.scope WHERE scope_id = '"
                     + scope.value()
                     + "'"))
@@ -102,27 +102,27 @@ class DisableScopeTest {
   void disabledScope_acceptsAndRunsNothing() {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    scene.operator().disable(scope.value(), BANKRUPT);
+    scene.operator().disableScope(scope.value(), BANKRUPT);
 
     assertThatThrownBy(
             () ->
-                scene.store.accept(
+                scene.store.enqueue(
                     scope,
-                    OperatorScene.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER),
+                    OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER),
                     UnaryOperator.identity()))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR107");
     assertRefused(scene.release(scope, work), Problem.SCOPE_DISABLED);
-    assertRefused(scene.runNow(scope, work), Problem.SCOPE_DISABLED);
+    assertRefused(scene.retry(scope, work), Problem.SCOPE_DISABLED);
   }
 
   @Test
   void lateReport_isKeptBesideTheWork() {
     WorkId work = scene.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Claim claim = scene.lease(scope, work);
-    scene.operator().disable(scope.value(), BANKRUPT);
+    scene.operator().disableScope(scope.value(), BANKRUPT);
 
-    assertThat(scene.end(claim, Exit.SUCCEEDED)).isEqualTo(Next.LATE);
+    assertThat(scene.end(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
     assertThat(scene.store.state(work)).isEqualTo("suspended/scope_disabled");
     assertThat(scene.store.permits(work)).isEqualTo("unresolved");
@@ -133,7 +133,7 @@ class DisableScopeTest {
   void workOfADisabledScope_isStillResolvedAndCanceled() {
     WorkId sent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkId unsent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    scene.operator().disable(scope.value(), BANKRUPT);
+    scene.operator().disableScope(scope.value(), BANKRUPT);
 
     assertDone(scene.reconcile(scene.ask(scope, sent), CONTRACT, Evidence.applied(null)));
     assertDone(scene.reconcile(scene.ask(scope, unsent), CONTRACT, Evidence.notApplied()));
@@ -147,26 +147,27 @@ class DisableScopeTest {
   @Test
   void disable_isIdempotentByItsCommandId() {
     scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    Decision decision = BANKRUPT.id("left");
+    AuditInfo decision = BANKRUPT.commandId("left");
 
-    assertThat(scene.operator().disable(scope.value(), decision)).isEqualTo(1);
-    assertThat(scene.operator().disable(scope.value(), decision)).isEqualTo(1);
+    assertThat(scene.operator().disableScope(scope.value(), decision)).isEqualTo(1);
+    assertThat(scene.operator().disableScope(scope.value(), decision)).isEqualTo(1);
     assertThat(
             catchThrowableOfType(
                     FenceException.class,
-                    () -> scene.operator().disable(scope.value(), TICKET.id("left")))
+                    () -> scene.operator().disableScope(scope.value(), TICKET.commandId("left")))
                 .problem())
-        .isEqualTo(Problem.COMMAND_CONFLICT);
-    assertThat(scene.operator().disable(scope.value(), BANKRUPT)).isZero();
+        .isEqualTo(Problem.IDEMPOTENCY_CONFLICT);
+    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isZero();
   }
 
   @Test
   void unknownScope_isTold() {
     assertThat(
             catchThrowableOfType(
-                    FenceException.class, () -> scene.operator().disable(scope.value(), BANKRUPT))
+                    FenceException.class,
+                    () -> scene.operator().disableScope(scope.value(), BANKRUPT))
                 .problem())
-        .isEqualTo(Problem.SCOPE_ABSENT);
+        .isEqualTo(Problem.SCOPE_NOT_FOUND);
   }
 
   @Test
@@ -176,12 +177,13 @@ class DisableScopeTest {
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
 
-      Disabling impatient = new Disabling(scene.store.identity(), scene.store.database.operator());
+      ScopeDisabler impatient =
+          new ScopeDisabler(scene.store.identity(), scene.store.database.operator());
       assertThatThrownBy(
               () ->
                   impatient.disable(
                       busy,
-                      WhoAndWhy.because("bankrupt").by("olga").id("1"),
+                      WhoAndWhy.because("bankrupt").actor("olga").commandId("1"),
                       Duration.ofMillis(300)))
           .isInstanceOf(FenceException.class)
           .hasMessageStartingWith("DUR118")
@@ -189,7 +191,7 @@ class DisableScopeTest {
       assertThat(permitted.read(PermittedWork.Row.DISPATCH, "state")).isEqualTo("leased");
 
       CompletableFuture<Long> disable =
-          Background.supply(() -> scene.operator().disable(busy.value(), BANKRUPT));
+          Background.supply(() -> scene.operator().disableScope(busy.value(), BANKRUPT));
       Waits.untilBlockedBy(scene.store.database, backend(application));
       application.commit();
       assertThat(disable.get(300, TimeUnit.SECONDS)).isEqualTo(1);
@@ -204,11 +206,11 @@ class DisableScopeTest {
   void tenThousandWorks_areSuspendedInOneTransaction() {
     WorkRows.of(
             scene.store.database,
-            OperatorScene.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
+            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
         .in(scope)
         .write(10_000);
 
-    assertThat(scene.operator().disable(scope.value(), BANKRUPT)).isEqualTo(10_000);
+    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isEqualTo(10_000);
 
     assertThat(count("dispatch WHERE reason = 'scope_disabled'")).isEqualTo("10000");
     assertThat(count("work_event WHERE event = 'disable_scope'")).isEqualTo("10000");
@@ -228,7 +230,7 @@ class DisableScopeTest {
     }
     try {
       assertThat(underWay.await(300, TimeUnit.SECONDS)).isTrue();
-      assertThat(scene.operator().disable(busy.value(), BANKRUPT)).isEqualTo(9);
+      assertThat(scene.operator().disableScope(busy.value(), BANKRUPT)).isEqualTo(9);
     } finally {
       stop.set(true);
     }
@@ -275,7 +277,7 @@ class DisableScopeTest {
   }
 
   private String count(String from) {
-    return scene.store.database.ask(
+    return scene.store.database.queryValue(
         "SELECT count(*) FROM durable." + from + " AND scope_key = " + ScopeKey.of(scope));
   }
 }

@@ -15,14 +15,14 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.dispatch.Report;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.transaction.UnusableStoreException;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** After a rotation Work of the old epoch waits, without being written to, until it is released. */
 class EpochReleaseTest {
 
-  private final OperatorScene scene = new OperatorScene();
+  private final OperatorFixture scene = new OperatorFixture();
   private final ScopeId scope = Store.newScope();
 
   @AfterEach
@@ -89,8 +89,8 @@ class EpochReleaseTest {
 
     for (WorkId work : List.of(one, two)) {
       assertThat(scene.store.state(work)).isEqualTo(state);
-      assertThat(scene.store.dispatch(work, "in_doubt")).isEqualTo("t");
-      assertThat(scene.store.dispatch(work, "ask_at IS NOT NULL"))
+      assertThat(scene.store.dispatch(work, "ambiguous")).isEqualTo("t");
+      assertThat(scene.store.dispatch(work, "reconcile_at IS NOT NULL"))
           .isEqualTo(safety == ProviderSafety.RECONCILE_BEFORE_RETRY ? "t" : "f");
     }
   }
@@ -125,8 +125,8 @@ class EpochReleaseTest {
     WorkId strict = scene.workAt(At.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.rotateEpoch();
 
-    assertDone(scene.runNow(scope, safe));
-    assertDone(scene.runNow(scope, strict));
+    assertDone(scene.retry(scope, safe));
+    assertDone(scene.retry(scope, strict));
 
     assertThat(scene.store.state(safe)).isEqualTo("ready");
     assertThat(scene.store.state(strict)).isEqualTo("suspended/reconciliation_required");
@@ -136,10 +136,10 @@ class EpochReleaseTest {
   @Test
   void clockOfTheRestoredServer_doesNotDecideWhatIsSafe() {
     WorkId strict = scene.workAt(At.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
-    scene.store.change("work", strict, "ended_at = clock_timestamp() + interval '8 hours'");
+    scene.store.change("work", strict, "finished_at = clock_timestamp() + interval '8 hours'");
     scene.store.rotateEpoch();
 
-    assertDone(scene.runNow(scope, strict));
+    assertDone(scene.retry(scope, strict));
 
     assertThat(scene.store.state(strict)).isEqualTo("suspended/manual_resolution");
   }
@@ -171,7 +171,9 @@ class EpochReleaseTest {
 
     try (Connection connection = scene.store.database.runtime().getConnection()) {
       assertThatThrownBy(
-              () -> before.endAlone(connection, Report.succeeded(old, null), Duration.ofSeconds(5)))
+              () ->
+                  before.finishOne(
+                      connection, AttemptOutcome.succeeded(old, null), Duration.ofSeconds(5)))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
@@ -181,7 +183,8 @@ class EpochReleaseTest {
 
   @Test
   void suspendedWork_keepsItsReasonAndBelongsToTheNewEpoch() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.rotateEpoch();
     assertThat(scene.store.state(work)).isEqualTo("suspended/reconciliation_required");
 
@@ -201,9 +204,9 @@ class EpochReleaseTest {
         var statement = rival.createStatement()) {
       rival.setAutoCommit(false);
       statement.execute(
-          "UPDATE durable.work SET ended = 'canceled', ended_at = clock_timestamp(), revision = 2");
+          "UPDATE durable.work SET final_state = 'canceled', finished_at = clock_timestamp(), revision = 2");
       statement.execute("DELETE FROM durable.dispatch");
-      Background<Decided> release = Background.start(() -> release(true));
+      Background<CommandResult> release = Background.start(() -> release(true));
       Waits.untilWaiting(scene.store.database, 1);
       rival.commit();
 
@@ -215,17 +218,17 @@ class EpochReleaseTest {
   @Test
   void release_worksInBatchesThatCanBeRepeated() {
     WorkRows.of(
-            scene.store.database, OperatorScene.definition(ProviderSafety.IDEMPOTENT, Store.SOON))
+            scene.store.database, OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SOON))
         .in(scope)
         .write(1_100);
     WorkId other = scene.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);
     scene.store.rotateEpoch();
-    Decision first = TICKET.id("restored");
+    AuditInfo first = TICKET.commandId("restored");
     List<Long> batches = new ArrayList<>();
     WorkOperator dying =
         scene
             .operator()
-            .progress(
+            .onProgress(
                 done -> {
                   batches.add(done.changed());
                   throw new IllegalStateException("killed");
@@ -236,12 +239,12 @@ class EpochReleaseTest {
     assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
     assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
     WorkId work =
-        new WorkId(scene.operator().list(WorkFilter.in(WorkState.READY), 1).get(0).workId());
+        new WorkId(scene.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId());
     assertRefused(
-        scene.operator().release(about(scope, work), false, first), Problem.COMMAND_CONFLICT);
+        scene.operator().release(about(scope, work), false, first), Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(
-            scene.store.database.ask(
+            scene.store.database.queryValue(
                 "SELECT count(*) FROM durable.work_state WHERE state = 'ready'"))
         .isEqualTo("1100");
     assertThat(scene.store.state(other)).isEqualTo("suspended/epoch_changed");
@@ -251,18 +254,18 @@ class EpochReleaseTest {
   void disabledScope_releasesNothing() {
     WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     scene.store.rotateEpoch();
-    scene.operator().disable(scope.value(), TICKET);
+    scene.operator().disableScope(scope.value(), TICKET);
 
     assertRefused(scene.release(scope, work), Problem.SCOPE_DISABLED);
     assertThat(release(true).changed()).isZero();
   }
 
   /** Releases all of the scope. */
-  private Decided release(boolean wasRestored) {
+  private CommandResult release(boolean wasRestored) {
     return scene.operator().release(ofScope(), wasRestored, TICKET);
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().scope(scope.value());
+    return WorkFilter.all().withScope(scope.value());
   }
 }

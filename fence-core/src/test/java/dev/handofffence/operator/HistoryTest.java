@@ -6,9 +6,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,13 +21,13 @@ class HistoryTest {
 
   private static final ProviderSafety KEYED = ProviderSafety.PROVIDER_KEYED;
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll

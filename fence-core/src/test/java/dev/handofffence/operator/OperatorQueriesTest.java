@@ -13,9 +13,9 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** What operators see: Work of one tenant or of all, with permits and history. */
 class OperatorQueriesTest {
 
-  private final OperatorScene scene = new OperatorScene();
+  private final OperatorFixture scene = new OperatorFixture();
   private final ScopeId scope = Store.newScope();
 
   @AfterEach
@@ -55,7 +55,7 @@ class OperatorQueriesTest {
   void works_areFilteredByStateReasonAndContract() {
     WorkId ready = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     WorkId leased = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId manual = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkId manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     WorkId contract = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     WorkId done = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = ofScope();
@@ -64,11 +64,11 @@ class OperatorQueriesTest {
     assertThat(ids(all.withState(WorkState.READY))).containsExactly(ready);
     assertThat(ids(all.withState(WorkState.LEASED))).containsExactly(leased);
     assertThat(ids(all.withState(WorkState.SUSPENDED))).containsExactlyInAnyOrder(manual, contract);
-    assertThat(ids(all.code("manual_resolution"))).containsExactly(manual);
+    assertThat(ids(all.withCode("manual_resolution"))).containsExactly(manual);
     assertThat(ids(all.withState(WorkState.SUCCEEDED))).containsExactly(done);
     assertThat(ids(all.withState(WorkState.FAILED))).isEmpty();
-    assertThat(ids(all.contract("notes.send"))).hasSize(5);
-    assertThat(ids(all.contract("notes.other"))).isEmpty();
+    assertThat(ids(all.withContract("notes.send"))).hasSize(5);
+    assertThat(ids(all.withContract("notes.other"))).isEmpty();
   }
 
   @Test
@@ -80,12 +80,12 @@ class OperatorQueriesTest {
 
     scene.store.rotateEpoch();
     WorkId ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
-    WorkId manual = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkId manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     scene.store.rotateEpoch();
     WorkId fresh = scene.ready(scope, ProviderSafety.IDEMPOTENT);
 
     assertThat(ids(suspended)).containsExactlyInAnyOrder(leased, ready, manual);
-    assertThat(ids(suspended.code("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
+    assertThat(ids(suspended.withCode("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
     assertThat(ids(ofScope().withState(WorkState.READY))).containsExactly(fresh);
     assertThat(ids(ofScope().withState(WorkState.LEASED))).isEmpty();
   }
@@ -96,31 +96,31 @@ class OperatorQueriesTest {
     scene.workAt(At.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
     WorkId first = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> definition =
-        OperatorScene.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER);
+        OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER);
     WorkRows.of(scene.store.database, definition).in(scope).write(2_500);
     scene.store.database.unchecked(
-        "UPDATE durable.work w SET ended = 'failed', ended_at = now(), revision = 2"
+        "UPDATE durable.work w SET final_state = 'failed', finished_at = now(), revision = 2"
             + " FROM durable.dispatch d WHERE d.work_id = w.work_id;"
             + " DELETE FROM durable.dispatch");
-    WorkFilter canceled = WorkFilter.in(WorkState.CANCELED);
+    WorkFilter canceled = WorkFilter.byState(WorkState.CANCELED);
 
     assertThat(ids(canceled)).isEmpty();
-    assertThat(ids(canceled.scope(scope.value()))).containsExactly(first);
-    assertDone(scene.operator().runNow(canceled, TICKET));
+    assertThat(ids(canceled.withScope(scope.value()))).containsExactly(first);
+    assertDone(scene.operator().retry(canceled, TICKET));
 
     assertThat(scene.store.state(first)).isEqualTo("ready");
   }
 
   @Test
   void work_isFoundWithItsPermitsAndHistory() {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     WorkDetails details = scene.find(scope, work).orElseThrow();
 
     assertThat(details.work().state()).isEqualTo(WorkState.SUSPENDED);
     assertThat(details.work().suspendReason()).contains(SuspendReason.MANUAL_RESOLUTION);
     assertThat(details.work().attempt()).isEqualTo(1);
-    assertThat(details.work().mostAttempts()).isEqualTo(3);
+    assertThat(details.work().maxAttempts()).isEqualTo(3);
     assertThat(details.work().dueAt()).isEmpty();
     assertThat(details.permits())
         .extracting(PermitView::state)
@@ -135,11 +135,11 @@ class OperatorQueriesTest {
   void scopes_areListedAcrossTenantsInPages() {
     WorkRows.of(
             scene.store.database,
-            OperatorScene.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
+            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
         .in("'tenant-' || (1000 + n)")
         .write(1_001);
 
-    List<ScopeView> tenants = scene.operator().tenants();
+    List<ScopeView> tenants = scene.operator().scopes();
 
     assertThat(tenants)
         .hasSize(1_001)
@@ -151,7 +151,7 @@ class OperatorQueriesTest {
 
   @Test
   void scopes_areListedByTheOperatorAlone() {
-    String list = "SELECT * FROM durable.every_scope";
+    String list = "SELECT * FROM durable.all_scopes";
 
     assertThat(Attempt.of(scene.store.database.operator(), list)).isEqualTo(Attempt.OK);
     assertThat(Attempt.of(scene.store.database.runtime(), list)).isEqualTo("42501");
@@ -163,13 +163,13 @@ class OperatorQueriesTest {
   void unusableStore_isAProblemOfReadingToo() {
     scene.store.database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
     scene.store.database.execute(
-        "UPDATE durable.store SET schema_version = 1000, oldest_writer = 1000");
+        "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
     WorkOperator operator = scene.operator();
 
     assertThat(
             Stream.<ThrowingCallable>of(
                 operator::counts,
-                operator::tenants,
+                operator::scopes,
                 operator::workers,
                 () -> operator.list(ofScope(), 1),
                 () -> operator.drain(UUID.randomUUID())))
@@ -181,7 +181,7 @@ class OperatorQueriesTest {
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().scope(scope.value());
+    return WorkFilter.all().withScope(scope.value());
   }
 
   private List<WorkId> ids(WorkFilter filter) {

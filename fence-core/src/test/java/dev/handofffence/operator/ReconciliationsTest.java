@@ -7,14 +7,14 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.operator.Reconciliations.Due;
-import dev.handofffence.internal.operator.UnclearWork;
-import dev.handofffence.internal.transaction.UnusableStoreException;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,9 +30,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReconciliationsTest {
 
   private static final WorkContract<String, String> DEFINITION =
-      OperatorScene.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
-  private final OperatorScene scene = new OperatorScene();
+  private final OperatorFixture scene = new OperatorFixture();
   private final ScopeId scope = Store.newScope();
   private Connection dispatcher;
   private Connection runtime;
@@ -56,7 +56,7 @@ class ReconciliationsTest {
     Reconciliations reconciliations = reconciliations();
     Due found = reconciliations.find(dispatcher, 100).get(0);
 
-    UnclearWork taken = reconciliations.take(runtime, found).orElseThrow();
+    AmbiguousWork taken = reconciliations.claim(runtime, found).orElseThrow();
 
     assertThat(taken.scope()).isEqualTo(scope);
     assertThat(taken.workId()).isEqualTo(work);
@@ -65,18 +65,19 @@ class ReconciliationsTest {
     assertThat(new String(taken.payload(), StandardCharsets.UTF_8)).isEqualTo("a note");
     assertThat(taken.attempt()).isEqualTo(1);
     assertThat(taken.revision()).isEqualTo(scene.revision(scope, work));
-    assertThat(reconciliations().take(runtime, found)).isEmpty();
+    assertThat(reconciliations().claim(runtime, found)).isEmpty();
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
   }
 
   /** The worker that lost its lease may still send; and a provider is not asked in a hurry. */
   @Test
   void nobody_isAskedBeforeTheRetryDelayAndOneLeaseHavePassed() throws SQLException {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
     assertThat(isPutOff(work)).isTrue();
     makeDue(work);
-    reconciliations().take(runtime, reconciliations().find(dispatcher, 100).get(0));
+    reconciliations().claim(runtime, reconciliations().find(dispatcher, 100).get(0));
     assertThat(isPutOff(work)).isTrue();
   }
 
@@ -112,7 +113,7 @@ class ReconciliationsTest {
     List<Due> found = reconciliations.find(dispatcher, 5);
     while (!found.isEmpty()) {
       for (Due due : found) {
-        taken.add(reconciliations.take(runtime, due).orElseThrow().workId());
+        taken.add(reconciliations.claim(runtime, due).orElseThrow().workId());
       }
       found = reconciliations.find(dispatcher, 5);
     }
@@ -129,10 +130,10 @@ class ReconciliationsTest {
       rival.setAutoCommit(false);
       statement.execute("SELECT FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
 
-      assertThat(reconciliations().take(runtime, found)).isEmpty();
+      assertThat(reconciliations().claim(runtime, found)).isEmpty();
       rival.rollback();
     }
-    assertThat(reconciliations().take(runtime, found)).isPresent();
+    assertThat(reconciliations().claim(runtime, found)).isPresent();
   }
 
   @Test
@@ -143,8 +144,8 @@ class ReconciliationsTest {
     scene.store.rotateEpoch();
 
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
-    assertThat(reconciliations().take(runtime, found)).isEmpty();
-    assertThatThrownBy(() -> reconciliations(before).take(runtime, found))
+    assertThat(reconciliations().claim(runtime, found)).isEmpty();
+    assertThatThrownBy(() -> reconciliations(before).claim(runtime, found))
         .isInstanceOfSatisfying(
             UnusableStoreException.class,
             e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
@@ -164,20 +165,20 @@ class ReconciliationsTest {
   /** Writes a Work whose effect is in doubt, and lets the time pass until a reconciler may ask. */
   private WorkId due(ScopeId tenant) {
     WorkId work =
-        scene.workAt(At.SUSPENDED_IN_DOUBT, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
     makeDue(work);
     return work;
   }
 
   private void makeDue(WorkId work) {
-    scene.store.change("dispatch", work, "ask_at = ask_at - interval '1 hour'");
+    scene.store.change("dispatch", work, "reconcile_at = reconcile_at - interval '1 hour'");
   }
 
   /** By about an hour: the retry delay. */
   private boolean isPutOff(WorkId work) {
     return scene
         .store
-        .dispatch(work, "ask_at > clock_timestamp() + interval '30 minutes'")
+        .dispatch(work, "reconcile_at > clock_timestamp() + interval '30 minutes'")
         .equals("t");
   }
 }

@@ -11,11 +11,11 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.OneDecision;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.operator.Answers;
-import dev.handofffence.internal.operator.UnclearWork;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.operator.AmbiguousWork;
+import dev.handofffence.internal.operator.ReconciliationWriter;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -29,19 +29,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ResolutionTest {
 
   private static final RetryPolicy ONCE =
-      RetryPolicy.attempts(1).delays(Duration.ofHours(1), Duration.ofHours(1));
+      RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1));
 
   /** Whose result codec is that of all these contracts. */
   private static final WorkContract<String, String> CONTRACT =
-      OperatorScene.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -73,8 +73,8 @@ class ResolutionTest {
   @Test
   void appliedWithManualResolution_needsAResult() {
     WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
-    assertRefused("resolve", work, Evidence.applied(null), Problem.PROOF_REQUIRED);
-    assertRefused("reconcile", work, Evidence.applied("sent"), Problem.PROOF_REQUIRED);
+    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
+    assertRefused("reconcile", work, Evidence.applied("sent"), Problem.EVIDENCE_REQUIRED);
 
     assertDone(prove("resolve", work, Evidence.applied("sent")));
 
@@ -90,7 +90,7 @@ class ResolutionTest {
             PayloadCodecs.text(),
             PayloadCodecs.none(),
             ProviderSafety.MANUAL_RESOLUTION);
-    WorkId work = scene.takeTo(At.SUSPENDED_IN_DOUBT, scope, scene.store.write(scope, definition));
+    WorkId work = scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, scene.store.write(scope, definition));
 
     assertDone(prove("resolve", work, Evidence.applied(null)));
 
@@ -102,17 +102,18 @@ class ResolutionTest {
     WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
     for (Object result : List.of(List.of(1), new byte[] {'1'})) {
       OneDecision.assertRefused(
-          scene.resolve(scope, work, Evidence.applied(result)), Problem.PROOF_REQUIRED);
+          scene.resolve(scope, work, Evidence.applied(result)), Problem.EVIDENCE_REQUIRED);
     }
 
     WorkId asked = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkContract<String, Integer> deployed =
         WorkContract.of(
             "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Answers answers = new Answers(scene.store.identity(), scene.store.database.runtime());
+    ReconciliationWriter answers =
+        new ReconciliationWriter(scene.store.identity(), scene.store.database.runtime());
     OneDecision.assertRefused(
         answers.record(scene.ask(scope, asked), deployed, Evidence.applied(1)),
-        Problem.PROOF_REQUIRED);
+        Problem.EVIDENCE_REQUIRED);
   }
 
   @ParameterizedTest
@@ -127,7 +128,7 @@ class ResolutionTest {
 
     assertThat(scene.store.state(work)).isEqualTo(state);
     assertThat(scene.store.permits(work)).isEqualTo("no_effect");
-    assertThat(scene.store.dispatch(work, "in_doubt")).isEqualTo("f");
+    assertThat(scene.store.dispatch(work, "ambiguous")).isEqualTo("f");
   }
 
   @Test
@@ -143,10 +144,10 @@ class ResolutionTest {
   @Test
   void manualResolution_isRetriedByCommandAlone() {
     WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
-    OneDecision.assertRefused(scene.runNow(scope, work), Problem.PROOF_REQUIRED);
+    OneDecision.assertRefused(scene.retry(scope, work), Problem.EVIDENCE_REQUIRED);
     assertDone(prove("resolve", work, Evidence.notApplied()));
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(scene.store.state(work)).isEqualTo("ready");
     assertThat(scene.lease(scope, work).attempt()).isEqualTo(2);
@@ -166,7 +167,7 @@ class ResolutionTest {
   void notApplied_carriesOutARequestedCancellation() {
     WorkId work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertDone(scene.cancel(scope, work));
-    OneDecision.assertRefused(scene.runNow(scope, work), Problem.CANCELLATION_REQUESTED);
+    OneDecision.assertRefused(scene.retry(scope, work), Problem.CANCELLATION_REQUESTED);
 
     assertDone(prove("reconcile", work, Evidence.notApplied()));
 
@@ -193,7 +194,7 @@ class ResolutionTest {
   void passedDeadline_leavesReconciliationOpen() {
     WorkId work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.passDeadline(work);
-    OneDecision.assertRefused(scene.runNow(scope, work), Problem.DEADLINE_PASSED);
+    OneDecision.assertRefused(scene.retry(scope, work), Problem.DEADLINE_PASSED);
 
     assertDone(prove("reconcile", work, Evidence.applied(null)));
 
@@ -204,8 +205,8 @@ class ResolutionTest {
   void nothingInDoubt_needsNoEvidence() {
     WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
 
-    assertRefused("resolve", work, Evidence.applied(null), Problem.PROOF_REQUIRED);
-    assertRefused("reconcile", work, Evidence.notApplied(), Problem.PROOF_REQUIRED);
+    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
+    assertRefused("reconcile", work, Evidence.notApplied(), Problem.EVIDENCE_REQUIRED);
   }
 
   @ParameterizedTest
@@ -245,18 +246,18 @@ class ResolutionTest {
         safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
     WorkId work =
         scene.store.write(
-            scope, OperatorScene.definition(safety, mayBeRepeated ? ONCE : Store.MUCH_LATER));
-    return scene.takeTo(At.SUSPENDED_IN_DOUBT, scope, work);
+            scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.MUCH_LATER));
+    return scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
   }
 
-  private Decided prove(String kind, WorkId work, Evidence<String> evidence) {
+  private CommandResult prove(String kind, WorkId work, Evidence<String> evidence) {
     return kind.equals("resolve")
         ? scene.resolve(scope, work, evidence)
         : scene.reconcile(scene.ask(scope, work), CONTRACT, evidence);
   }
 
   private void assertRefused(String kind, WorkId work, Evidence<String> evidence, Problem problem) {
-    UnclearWork asked = kind.equals("resolve") ? null : scene.ask(scope, work);
+    AmbiguousWork asked = kind.equals("resolve") ? null : scene.ask(scope, work);
     String before = scene.store.everythingOf(work);
 
     OneDecision.assertRefused(
@@ -269,7 +270,7 @@ class ResolutionTest {
   }
 
   private static String result(WorkId work) {
-    return scene.store.database.ask(
+    return scene.store.database.queryValue(
         "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '%s' AND state = 'applied'"
             .formatted(work));
   }

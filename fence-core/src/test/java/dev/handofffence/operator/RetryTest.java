@@ -12,10 +12,10 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.Next;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,13 +29,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Running Work again, or now: what waits, what is suspended, and what ended without effect. */
 class RetryTest {
 
-  private static OperatorScene scene;
+  private static OperatorFixture scene;
 
   private final ScopeId scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorScene();
+    scene = new OperatorFixture();
   }
 
   @AfterAll
@@ -49,11 +49,11 @@ class RetryTest {
     WorkId work = scene.workAt(at, scope, ProviderSafety.MANUAL_RESOLUTION);
     long revision = scene.revision(scope, work);
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(scene.store.state(work)).isEqualTo("ready");
     assertThat(scene.revision(scope, work)).isEqualTo(revision + 1);
-    assertThat(scene.end(scene.lease(scope, work), Exit.SUCCEEDED)).isEqualTo(Next.SUCCEEDED);
+    assertThat(scene.end(scene.lease(scope, work), Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
     assertThat(scene.store.state(work)).isEqualTo("succeeded");
   }
 
@@ -62,7 +62,7 @@ class RetryTest {
     WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
     String before = scene.store.history(work);
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(scene.store.history(work)).isEqualTo(before + " retry:ready");
   }
@@ -74,11 +74,11 @@ class RetryTest {
     Claim before = scene.lease(scope, work);
     scene.end(before, Exit.NO_EFFECT);
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(scene.lease(scope, work).leaseGeneration())
         .isGreaterThan(before.leaseGeneration() + 1);
-    assertThat(scene.end(before, Exit.SUCCEEDED)).isEqualTo(Next.LATE);
+    assertThat(scene.end(before, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
     assertThat(scene.store.state(work)).isEqualTo("leased");
   }
 
@@ -90,10 +90,10 @@ class RetryTest {
     assertDone(scene.cancel(scope, work));
     scene.store.change("work", work, "deadline_at = deadline_at - interval '1 hour'");
 
-    assertRefused(scene.runNow(scope, work), Problem.DEADLINE_PASSED);
+    assertRefused(scene.retry(scope, work), Problem.DEADLINE_PASSED);
 
     scene.store.change("work", work, "deadline_at = deadline_at + interval '1 hour'");
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
     assertThat(scene.store.dispatch(work, "deadline_at > clock_timestamp()")).isEqualTo("t");
   }
 
@@ -102,10 +102,10 @@ class RetryTest {
     WorkId work = scene.workAt(At.READY_IN_DOUBT, scope, ProviderSafety.PROVIDER_KEYED);
     assertThat(scene.store.dispatch(work, "due_at > clock_timestamp()")).isEqualTo("t");
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(scene.store.dispatch(work, "due_at <= clock_timestamp()")).isEqualTo("t");
-    assertThat(scene.store.dispatch(work, "in_doubt")).isEqualTo("t");
+    assertThat(scene.store.dispatch(work, "ambiguous")).isEqualTo("t");
   }
 
   @Test
@@ -113,13 +113,13 @@ class RetryTest {
     WorkId work =
         scene.store.write(
             scope,
-            OperatorScene.definition(
+            OperatorFixture.definition(
                 ProviderSafety.PROVIDER_KEYED,
-                RetryPolicy.attempts(1).delays(Duration.ofHours(1), Duration.ofHours(1))));
-    scene.takeTo(At.SUSPENDED_IN_DOUBT, scope, work);
+                RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1))));
+    scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
     assertThat(scene.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     scene.end(scene.lease(scope, work), Exit.SUCCEEDED);
     assertThat(scene.store.state(work)).isEqualTo("succeeded");
@@ -133,7 +133,7 @@ class RetryTest {
     String before = scene.store.everythingOf(work);
 
     assertRefused(
-        scene.runNow(scope, work),
+        scene.retry(scope, work),
         at == At.LEASED ? Problem.TRANSITION_REJECTED : Problem.WORK_TERMINAL);
 
     assertThat(scene.store.everythingOf(work)).isEqualTo(before);
@@ -142,10 +142,10 @@ class RetryTest {
   @Test
   void endedWorkOfADisabledScope_staysAsItIs() {
     WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    scene.operator().disable(scope.value(), TICKET);
+    scene.operator().disableScope(scope.value(), TICKET);
 
-    assertRefused(scene.runNow(scope, work), Problem.SCOPE_DISABLED);
-    assertRefused(scene.operator().runNow(ofScope(), TICKET), Problem.SCOPE_DISABLED);
+    assertRefused(scene.retry(scope, work), Problem.SCOPE_DISABLED);
+    assertRefused(scene.operator().retry(ofScope(), TICKET), Problem.SCOPE_DISABLED);
     assertThat(scene.store.state(work)).isEqualTo("failed");
   }
 
@@ -157,11 +157,11 @@ class RetryTest {
             .toList();
     WorkId canceled = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter allFailed = ofScope().withState(WorkState.FAILED);
-    Decision decision = TICKET.id("INC-1");
+    AuditInfo decision = TICKET.commandId("INC-1");
 
-    assertThat(scene.operator().runNow(allFailed, decision)).hasToString("5 changed");
-    assertThat(scene.operator().runNow(allFailed, decision)).hasToString("5 changed");
-    assertThat(scene.operator().runNow(allFailed, TICKET)).hasToString("0 changed");
+    assertThat(scene.operator().retry(allFailed, decision)).hasToString("5 changed");
+    assertThat(scene.operator().retry(allFailed, decision)).hasToString("5 changed");
+    assertThat(scene.operator().retry(allFailed, TICKET)).hasToString("0 changed");
 
     assertThat(failed).extracting(scene.store::history).allMatch(h -> h.endsWith(" retry:ready"));
     assertThat(failed).extracting(scene.store::state).containsOnly("ready");
@@ -172,20 +172,20 @@ class RetryTest {
   void whatMayNotRunAgain_isPassedOver() {
     WorkId ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
     WorkId leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
-    WorkId inDoubt = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkId inDoubt = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
-    Decided decided = scene.operator().runNow(ofScope(), TICKET);
+    CommandResult decided = scene.operator().retry(ofScope(), TICKET);
 
     assertThat(decided.changed()).isEqualTo(1);
     assertThat(decided.refused())
         .containsOnly(
-            Map.entry(Problem.TRANSITION_REJECTED, 1L), Map.entry(Problem.PROOF_REQUIRED, 1L));
+            Map.entry(Problem.TRANSITION_REJECTED, 1L), Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
     assertThat(scene.store.history(ready)).endsWith("retry:ready");
     assertThat(scene.store.state(leased)).isEqualTo("leased");
     assertThat(scene.store.state(inDoubt)).isEqualTo("suspended/manual_resolution");
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().scope(scope.value());
+    return WorkFilter.all().withScope(scope.value());
   }
 }

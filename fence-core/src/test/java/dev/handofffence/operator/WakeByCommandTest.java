@@ -8,9 +8,9 @@ import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.operator.OperatorScene.At;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
@@ -22,9 +22,9 @@ import org.postgresql.PGConnection;
 class WakeByCommandTest {
 
   private static final WorkContract<String, String> CONTRACT =
-      OperatorScene.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
-  private final OperatorScene scene = new OperatorScene();
+  private final OperatorFixture scene = new OperatorFixture();
   private final ScopeId scope = Store.newScope();
   private Connection listener;
 
@@ -45,7 +45,7 @@ class WakeByCommandTest {
     WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     idleHost();
 
-    assertDone(scene.runNow(scope, work));
+    assertDone(scene.retry(scope, work));
 
     assertThat(notifications()).isEqualTo(1);
   }
@@ -62,7 +62,8 @@ class WakeByCommandTest {
 
   @Test
   void proofThatNothingWasSent_notifies() throws SQLException {
-    WorkId work = scene.workAt(At.SUSPENDED_IN_DOUBT, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId work =
+        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     idleHost();
 
     assertDone(scene.reconcile(scene.ask(scope, work), CONTRACT, Evidence.notApplied()));
@@ -77,7 +78,7 @@ class WakeByCommandTest {
     scene.store.rotateEpoch();
     idleHost();
 
-    assertDone(scene.operator().release(WorkFilter.all().scope(scope.value()), false, TICKET));
+    assertDone(scene.operator().release(WorkFilter.all().withScope(scope.value()), false, TICKET));
 
     assertThat(notifications()).isEqualTo(1);
   }

@@ -4,8 +4,8 @@ import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static dev.handofffence.WorkExit.retryBeforeEffect;
 import static dev.handofffence.operator.WorkFilter.all;
-import static dev.handofffence.operator.WorkFilter.in;
-import static dev.handofffence.operator.WorkFilter.key;
+import static dev.handofffence.operator.WorkFilter.byKey;
+import static dev.handofffence.operator.WorkFilter.byState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** What people on call do, with the operator's login and without the application's classes. */
 class WorkOperatorTest {
 
-  private static final Decision DECISION = Decision.because("the provider is back").by("anna");
+  private static final AuditInfo DECISION = AuditInfo.reason("the provider is back").actor("anna");
   private static final Body<String, String> DOWN = work -> retryBeforeEffect("provider_503");
   private static final Body<String, String> SILENT = work -> ambiguous("timeout");
 
@@ -73,7 +73,7 @@ class WorkOperatorTest {
     UUID wanted = accept(charge, "tenant-b", "order-4711");
     run(charge, DOWN);
 
-    WorkView found = only(operator.list(key("order-4711"), 10));
+    WorkView found = only(operator.list(byKey("order-4711"), 10));
 
     assertThat(found.workId()).isEqualTo(wanted);
     assertThat(found.scope()).isEqualTo("tenant-b");
@@ -81,8 +81,8 @@ class WorkOperatorTest {
     assertThat(operator.details(found).history())
         .extracting(WorkHistoryEntry::event)
         .containsExactly("accepted", "permitted", "no_effect");
-    assertThat(operator.list(key("order-4711").scope("tenant-a"), 10)).isEmpty();
-    assertThat(operator.list(WorkFilter.id(wanted), 10)).hasSize(1);
+    assertThat(operator.list(byKey("order-4711").withScope("tenant-a"), 10)).isEmpty();
+    assertThat(operator.list(WorkFilter.byId(wanted), 10)).hasSize(1);
   }
 
   @Test
@@ -96,12 +96,12 @@ class WorkOperatorTest {
 
     assertThat(ids(all())).containsExactly(ready, failed, done);
     assertThat(operator.list(all(), 2)).hasSize(2);
-    assertThat(ids(in(WorkState.SUCCEEDED))).containsExactly(done);
-    assertThat(ids(in(WorkState.FAILED).code("card_declined"))).containsExactly(failed);
-    assertThat(ids(in(WorkState.READY).contract(charge.name()))).containsExactly(ready);
-    assertThat(ids(in(WorkState.LEASED))).isEmpty();
-    assertThat(ids(all().contract("another"))).isEmpty();
-    assertThat(ids(all().since(Instant.now().plus(Duration.ofHours(1))))).isEmpty();
+    assertThat(ids(byState(WorkState.SUCCEEDED))).containsExactly(done);
+    assertThat(ids(byState(WorkState.FAILED).withCode("card_declined"))).containsExactly(failed);
+    assertThat(ids(byState(WorkState.READY).withContract(charge.name()))).containsExactly(ready);
+    assertThat(ids(byState(WorkState.LEASED))).isEmpty();
+    assertThat(ids(all().withContract("another"))).isEmpty();
+    assertThat(ids(all().changedSince(Instant.now().plus(Duration.ofHours(1))))).isEmpty();
   }
 
   @Test
@@ -114,17 +114,17 @@ class WorkOperatorTest {
     run(charge, work -> failedWithoutEffect("provider_503"));
     accept(charge, "tenant-b", "order-4");
     run(charge, work -> failedWithoutEffect("card_declined"));
-    WorkFilter stuck = all().contract(charge.name()).code("provider_503");
+    WorkFilter stuck = all().withContract(charge.name()).withCode("provider_503");
 
-    assertThat(operator.dryRun().runNow(stuck, DECISION).changed()).isEqualTo(3);
-    assertThat(ids(in(WorkState.FAILED))).hasSize(2);
+    assertThat(operator.dryRun().retry(stuck, DECISION).changed()).isEqualTo(3);
+    assertThat(ids(byState(WorkState.FAILED))).hasSize(2);
 
-    Decided decided = operator.runNow(stuck, DECISION);
+    CommandResult decided = operator.retry(stuck, DECISION);
 
     assertThat(decided).hasToString("3 changed");
     run(charge, work -> WorkExit.succeeded("ch_1"));
-    assertThat(ids(in(WorkState.SUCCEEDED))).hasSize(3);
-    assertThat(operator.details(only(operator.list(key("order-3"), 1))).history())
+    assertThat(ids(byState(WorkState.SUCCEEDED))).hasSize(3);
+    assertThat(operator.details(only(operator.list(byKey("order-3"), 1))).history())
         .anySatisfy(
             entry -> {
               assertThat(entry.actor()).contains("anna");
@@ -137,35 +137,35 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     accept(charge, "tenant-a", "order-1");
     run(charge, work -> failedWithoutEffect("refused"));
-    Decision incident = DECISION.id("INC-42");
-    assertThat(operator.runNow(in(WorkState.FAILED), incident).changed()).isEqualTo(1);
+    AuditInfo incident = DECISION.commandId("INC-42");
+    assertThat(operator.retry(byState(WorkState.FAILED), incident).changed()).isEqualTo(1);
     run(charge, work -> failedWithoutEffect("refused"));
 
-    assertThat(operator.runNow(in(WorkState.FAILED), incident).changed()).isEqualTo(1);
+    assertThat(operator.retry(byState(WorkState.FAILED), incident).changed()).isEqualTo(1);
 
-    assertThat(ids(in(WorkState.FAILED))).as("was run again once").hasSize(1);
-    assertThat(operator.cancel(key("order-1"), incident).refused())
-        .containsExactly(Map.entry(Problem.COMMAND_CONFLICT, 1L));
+    assertThat(ids(byState(WorkState.FAILED))).as("was run again once").hasSize(1);
+    assertThat(operator.cancel(byKey("order-1"), incident).refused())
+        .containsExactly(Map.entry(Problem.IDEMPOTENCY_CONFLICT, 1L));
   }
 
   @Test
   void decisionAboutMany_goesOnAfterACrash() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     WorkRows.of(store.database, charge).in("'tenant-' || n % 3").write(1_100);
-    Decision incident = DECISION.id("INC-43");
+    AuditInfo incident = DECISION.commandId("INC-43");
     WorkOperator dying =
-        operator.progress(
+        operator.onProgress(
             done -> {
               throw new IllegalStateException("killed");
             });
     assertThatThrownBy(() -> dying.cancel(all(), incident)).hasMessage("killed");
 
-    Decided decided = operator.cancel(all(), incident);
+    CommandResult decided = operator.cancel(all(), incident);
 
     assertThat(decided.changed()).isEqualTo(1_100);
     assertThat(decided.refused()).isEmpty();
     assertThat(
-            store.database.ask(
+            store.database.queryValue(
                 "SELECT count(*) || ' ' || count(DISTINCT work_id) FROM durable.operator_command"))
         .isEqualTo("1100 1100");
   }
@@ -175,11 +175,11 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.MANUAL_RESOLUTION);
     accept(charge, "tenant-a", "order-1");
     run(charge, SILENT);
-    assertThat(operator.runNow(key("order-1"), DECISION).refused())
-        .containsExactly(Map.entry(Problem.PROOF_REQUIRED, 1L));
+    assertThat(operator.retry(byKey("order-1"), DECISION).refused())
+        .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
     operator.resolve(
-        in(WorkState.SUSPENDED).withKey("order-1"), Evidence.applied("ch_17"), DECISION);
+        byState(WorkState.SUSPENDED).withKey("order-1"), Evidence.applied("ch_17"), DECISION);
 
     assertThat(store.queue().scope("tenant-a").find(charge, "order-1").orElseThrow().result())
         .contains("ch_17");
@@ -191,16 +191,16 @@ class WorkOperatorTest {
   void resultOfAJsonContract_isJsonOrRefused() {
     var charge =
         WorkContract.of("charge", String.class, Receipt.class, ProviderSafety.MANUAL_RESOLUTION);
-    store.queue().acceptNow(charge.request("order-1", "a note"));
+    store.queue().enqueueAndCommit(charge.request("order-1", "a note"));
     store
         .builder()
         .register(Body.executor(charge, work -> ambiguous("timeout")))
         .runOnce(10, Duration.ofMinutes(5));
 
-    assertThat(operator.resolve(key("order-1"), Evidence.applied("ch_17"), DECISION).refused())
-        .containsExactly(Map.entry(Problem.PROOF_REQUIRED, 1L));
+    assertThat(operator.resolve(byKey("order-1"), Evidence.applied("ch_17"), DECISION).refused())
+        .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
     operator.resolve(
-        key("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), DECISION);
+        byKey("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), DECISION);
 
     assertThat(store.queue().find(charge, "order-1").orElseThrow().result())
         .contains(new Receipt("ch_17", 5));
@@ -210,12 +210,12 @@ class WorkOperatorTest {
   void decisionOnAStaleRevision_isRefused() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     accept(charge, "tenant-a", "order-1");
-    long seen = only(operator.list(key("order-1"), 1)).revision();
+    long seen = only(operator.list(byKey("order-1"), 1)).revision();
     run(charge, DOWN);
 
-    assertThat(operator.cancel(key("order-1").withRevision(seen), DECISION).refused())
+    assertThat(operator.cancel(byKey("order-1").withRevision(seen), DECISION).refused())
         .containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
-    assertThat(ids(in(WorkState.READY))).hasSize(1);
+    assertThat(ids(byState(WorkState.READY))).hasSize(1);
   }
 
   /** The second is changed by another person after both were found. */
@@ -225,10 +225,10 @@ class WorkOperatorTest {
     accept(charge, "tenant-a", "order-1");
     accept(charge, "tenant-b", "order-2");
     run(charge, DOWN);
-    WorkFilter stuck = in(WorkState.READY).code("provider_503");
+    WorkFilter stuck = byState(WorkState.READY).withCode("provider_503");
 
-    Decided decided =
-        operator.progress(soFar -> operator.runNow(stuck, DECISION)).cancel(stuck, DECISION);
+    CommandResult decided =
+        operator.onProgress(soFar -> operator.retry(stuck, DECISION)).cancel(stuck, DECISION);
 
     assertThat(decided.changed()).isEqualTo(1);
     assertThat(decided.refused()).containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
@@ -241,12 +241,12 @@ class WorkOperatorTest {
     accept(keyed, "tenant-a", "order-1");
     accept(manual, "tenant-b", "order-2");
     store.rotateEpoch();
-    assertThat(ids(in(WorkState.SUSPENDED).code("epoch_changed"))).hasSize(2);
+    assertThat(ids(byState(WorkState.SUSPENDED).withCode("epoch_changed"))).hasSize(2);
 
     assertThat(operator.release(all(), true, DECISION).changed()).isEqualTo(2);
 
-    assertThat(only(operator.list(key("order-1"), 1)).state()).isEqualTo(WorkState.READY);
-    assertThat(only(operator.list(key("order-2"), 1)).suspendReason())
+    assertThat(only(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
+    assertThat(only(operator.list(byKey("order-2"), 1)).suspendReason())
         .contains(SuspendReason.MANUAL_RESOLUTION);
   }
 
@@ -257,7 +257,7 @@ class WorkOperatorTest {
 
     assertThat(operator.release(all(), false, DECISION).changed()).isEqualTo(1);
 
-    assertThat(only(operator.list(key("order-2"), 1)).state()).isEqualTo(WorkState.READY);
+    assertThat(only(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
   }
 
   @Test
@@ -265,15 +265,15 @@ class WorkOperatorTest {
     accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
     accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-b", "order-1");
 
-    assertThat(operator.disable("tenant-a", DECISION)).isEqualTo(1);
-    assertThat(operator.disable("tenant-a", DECISION)).isZero();
+    assertThat(operator.disableScope("tenant-a", DECISION)).isEqualTo(1);
+    assertThat(operator.disableScope("tenant-a", DECISION)).isZero();
 
-    assertThat(operator.tenants())
+    assertThat(operator.scopes())
         .extracting(ScopeView::scope, ScopeView::state)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple("tenant-a", ScopeState.DISABLED),
             org.assertj.core.groups.Tuple.tuple("tenant-b", ScopeState.ACTIVE));
-    assertThat(operator.runNow(all().scope("tenant-a"), DECISION).refused())
+    assertThat(operator.retry(all().withScope("tenant-a"), DECISION).refused())
         .containsExactly(Map.entry(Problem.SCOPE_DISABLED, 1L));
   }
 
@@ -281,17 +281,18 @@ class WorkOperatorTest {
   void decisionWithoutAnActor_isThatOfTheLogin() {
     accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
 
-    operator.cancel(key("order-1"), Decision.because("a mistake"));
+    operator.cancel(byKey("order-1"), AuditInfo.reason("a mistake"));
 
-    assertThat(operator.details(only(operator.list(key("order-1"), 1))).history())
+    assertThat(operator.details(only(operator.list(byKey("order-1"), 1))).history())
         .anySatisfy(entry -> assertThat(entry.actor()).contains("fence_it_operator"));
   }
 
   @Test
   void wrongInput_isRefusedBeforeAnythingIsDone() {
-    assertThatThrownBy(() -> Decision.because("")).isInstanceOf(FenceException.class);
-    assertThatThrownBy(() -> DECISION.id("x".repeat(151))).isInstanceOf(FenceException.class);
-    assertThatThrownBy(() -> key("no spaces")).isInstanceOf(FenceException.class);
+    assertThatThrownBy(() -> AuditInfo.reason("")).isInstanceOf(FenceException.class);
+    assertThatThrownBy(() -> DECISION.commandId("x".repeat(151)))
+        .isInstanceOf(FenceException.class);
+    assertThatThrownBy(() -> byKey("no spaces")).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> operator.list(all(), 0)).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> operator.resolve(all(), Evidence.unknown(), DECISION))
         .isInstanceOf(FenceException.class);
@@ -302,7 +303,7 @@ class WorkOperatorTest {
   }
 
   private UUID accept(WorkContract<String, String> contract, String tenant, String key) {
-    return store.queue().scope(tenant).acceptNow(contract.request(key, "a note")).workId();
+    return store.queue().scope(tenant).enqueueAndCommit(contract.request(key, "a note")).workId();
   }
 
   private void run(WorkContract<String, String> contract, Body<String, String> body) {

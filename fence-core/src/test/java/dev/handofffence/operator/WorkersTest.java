@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** What an operator sees and asks of workers. */
 class WorkersTest {
 
-  private final OperatorScene scene = new OperatorScene();
+  private final OperatorFixture scene = new OperatorFixture();
 
   @AfterEach
   void close() {
@@ -28,7 +28,7 @@ class WorkersTest {
   void worker_isListedDrainedAndResumed() {
     WorkerBuilder worker =
         scene.store.worker(
-            OperatorScene.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
+            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
             work -> WorkExit.succeeded("sent"));
     try (Worker host = worker.start()) {
       await(host, State.HEALTHY);

@@ -33,14 +33,14 @@ class PrivilegesTest {
 
   @Test
   void publicRole_hasNothingInTheSchema() {
-    assertThat(database.ask(PublicPrivileges.QUERY)).isEqualTo("nothing");
+    assertThat(database.queryValue(PublicPrivileges.QUERY)).isEqualTo("nothing");
   }
 
   @Test
   void functions_pinTheirSearchPath() {
     // Bodies written in SQL with RETURN are parsed once and need none.
     assertThat(
-            database.ask(
+            database.queryValue(
                 """
                 SELECT coalesce(string_agg(proname, ' '), 'all') FROM pg_proc
                 WHERE pronamespace = 'durable'::regnamespace AND prosqlbody IS NULL
@@ -80,10 +80,10 @@ class PrivilegesTest {
         "INSERT INTO durable.scope (scope_key, scope_id, disabled_at) VALUES (1, 'mine', now())",
         "UPDATE durable.store SET active_epoch = gen_random_uuid()",
         "INSERT INTO durable.epoch (epoch_no, epoch, actor, reason) VALUES (2, gen_random_uuid(), 'a', 'r')",
-        "UPDATE durable.notice SET revision = 9",
-        "SELECT * FROM durable.place",
-        "SELECT * FROM durable.due_notice",
-        "SELECT * FROM durable.every_scope",
+        "UPDATE durable.completion_event SET revision = 9",
+        "SELECT * FROM durable.dispatch_queue",
+        "SELECT * FROM durable.due_completion_event",
+        "SELECT * FROM durable.all_scopes",
         "SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '1 second')",
         "SET ROLE fence_it_owner",
         "SET ROLE fence_it_operator",
@@ -113,18 +113,18 @@ class PrivilegesTest {
           .as(table)
           .isEqualTo(DENIED);
     }
-    assertThat(columnsForTheDispatcher("place"))
+    assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
-            "ask_at contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank scope_key"
+            "reconcile_at contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank scope_key"
                 + " state work_id");
-    assertThat(columnsForTheDispatcher("due_notice"))
+    assertThat(columnsForTheDispatcher("due_completion_event"))
         .isEqualTo("contract_key due_at revision scope_key tries work_id");
   }
 
   private String columnsForTheDispatcher(String view) {
     assertThat(Attempt.of(database.dispatcher(), "SELECT * FROM durable." + view))
         .isEqualTo(Attempt.OK);
-    return database.ask(
+    return database.queryValue(
         """
         SELECT string_agg(attname, ' ' ORDER BY attname) FROM pg_attribute
         WHERE attrelid = 'durable.%s'::regclass AND attnum > 0

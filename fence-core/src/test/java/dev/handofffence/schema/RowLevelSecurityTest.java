@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -137,7 +137,7 @@ class RowLevelSecurityTest {
 
     // The views of places, notices and scopes read these tables with the rights of their owner.
     assertThat(seen.equals(NOTHING))
-        .isEqualTo(!List.of("dispatch", "notice", "scope").contains(table));
+        .isEqualTo(!List.of("dispatch", "completion_event", "scope").contains(table));
     assertThat(run(owner, "", "DELETE FROM durable." + table + " WHERE scope_key = " + MINE))
         .isIn(NOTHING, REFUSED);
   }
@@ -145,7 +145,7 @@ class RowLevelSecurityTest {
   @Test
   void tables_ofTheSchemaAreScopedOrKnownNotToBe() {
     assertThat(
-            database.ask(
+            database.queryValue(
                 """
                 SELECT string_agg(c.relname, ' ' ORDER BY c.relname) FROM pg_class c
                 WHERE c.relnamespace = 'durable'::regnamespace AND c.relkind = 'r'
@@ -158,7 +158,7 @@ class RowLevelSecurityTest {
   @Test
   void scopeKey_leadsEveryKeyOfAScopedTable() {
     assertThat(
-            database.ask(
+            database.queryValue(
                 """
                 SELECT coalesce(string_agg(k.conname, ' '), 'none')
                 FROM pg_constraint k

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
@@ -95,12 +95,12 @@ class ScopeAndEpochLockTest {
 
   @Test
   void scopeKey_isTheSameInJava() {
-    assertThat(database.ask("SELECT durable.scope_key('mine')"))
+    assertThat(database.queryValue("SELECT durable.scope_key('mine')"))
         .isEqualTo(Long.toString(ScopeKey.of(ScopeId.of("mine"))));
   }
 
   private String modeHeld() {
-    return database.ask(
+    return database.queryValue(
         """
         SELECT string_agg(mode, ' ') FROM pg_locks
         WHERE locktype = 'advisory' AND granted
@@ -109,7 +109,7 @@ class ScopeAndEpochLockTest {
   }
 
   private boolean sharedLockIsFree(String key) {
-    return database.ask("SELECT pg_try_advisory_xact_lock_shared(" + key + ")").equals("t");
+    return database.queryValue("SELECT pg_try_advisory_xact_lock_shared(" + key + ")").equals("t");
   }
 
   private static void run(Connection connection, String sql) throws SQLException {

@@ -3,8 +3,8 @@ package dev.handofffence.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.FinalState;
 import dev.handofffence.generated.enums.SuspendReason;
-import dev.handofffence.generated.enums.WorkEnd;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Set;
@@ -18,7 +18,7 @@ class StatesTest {
   @Test
   void workState_isThatOfTheRowUntilTheWorkEnds() {
     Set<String> states = literals(DispatchState.values());
-    states.addAll(literals(WorkEnd.values()));
+    states.addAll(literals(FinalState.values()));
     states.add("succeeded"); // is told by the permit
 
     assertThat(names(dev.handofffence.WorkState.values())).isEqualTo(states);

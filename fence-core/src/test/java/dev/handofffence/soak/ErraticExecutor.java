@@ -6,9 +6,9 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -33,11 +33,11 @@ record ErraticExecutor(
     WorkContract<String, String> contract,
     DataSource database,
     ProviderLine provider,
-    Mishaps mishaps,
+    WorkerFaults mishaps,
     long seed)
     implements WorkExecutor<String, String>,
         WorkReconciler<String, String>,
-        WorkEndListener<String, String> {
+        WorkCompletionHandler<String, String> {
 
   private static final int SHORT_MILLIS = 15;
   private static final int LONG_MILLIS = 1_200;
@@ -135,7 +135,7 @@ record ErraticExecutor(
         work.cancellation().throwIfCancelled();
         transaction.commit();
       } catch (CancellationException e) {
-        return Optional.of(WorkExit.retryBeforeEffect("cancelled"));
+        return Optional.of(WorkExit.retryBeforeEffect("canceled"));
       } finally {
         transaction.rollback(); // does nothing after a commit
       }
@@ -181,7 +181,7 @@ record ErraticExecutor(
 
   /** Writes down how the Work has ended, and fails now and then although it has written. */
   @Override
-  public void ended(DSLContext tx, Work<String, String> work) {
+  public void onCompletion(DSLContext tx, Work<String, String> work) {
     tx.execute(
         "INSERT INTO app.told VALUES (?, ?, clock_timestamp())",
         work.id(),

@@ -1,7 +1,7 @@
 package dev.handofffence.soak;
 
 import dev.handofffence.fixture.ChildJvm;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;

@@ -23,13 +23,13 @@ final class SoakWork {
             new Payload(deployment),
             PayloadCodecs.text(),
             safety)
-        .retry(
-            RetryPolicy.attempts(5 + deployment % 3)
-                .delays(Duration.ofMillis(20), Duration.ofMillis(500))
-                .notAfter(Duration.ofSeconds(90)))
+        .retryPolicy(
+            RetryPolicy.maxAttempts(5 + deployment % 3)
+                .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
+                .maxAge(Duration.ofSeconds(90)))
         .timeout(Duration.ofSeconds(10))
-        .lease(Duration.ofMillis(800 + 200 * (deployment % 2)))
-        .notifyEnd();
+        .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
+        .notifyOnCompletion();
   }
 
   /** A text behind the number of the deployment that wrote it. */

@@ -3,13 +3,13 @@ package dev.handofffence.soak;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderLine;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.transaction.OwnTransactions;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
@@ -39,7 +39,7 @@ final class SoakWorker {
   private final ProviderLine provider;
   private final long seed;
   private final int deployment;
-  private final Mishaps mishaps;
+  private final WorkerFaults mishaps;
 
   private SoakWorker(String[] arguments) {
     this.url = arguments[0];
@@ -47,7 +47,7 @@ final class SoakWorker {
     this.provider = new ProviderLine(Integer.parseInt(arguments[3]), UUID.fromString(arguments[4]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
-    this.mishaps = new Mishaps(seed);
+    this.mishaps = new WorkerFaults(seed);
   }
 
   /** Arguments: URL, store id, epoch, port of the provider, worker id, seed, deployment. */
@@ -57,7 +57,7 @@ final class SoakWorker {
     HostOptions options =
         HostOptions.builder().polling(Duration.ofMillis(10), Duration.ofMillis(200)).build();
     try (var host = new SoakWorker(arguments).worker().options(options).start()) {
-      ChildJvm.say("started " + host.health());
+      ChildJvm.print("started " + host.health());
       asked.await();
     }
     System.exit(0);
@@ -71,13 +71,13 @@ final class SoakWorker {
     WorkQueue queue =
         WorkQueue.builder(mishaps.striking(connections(DurableDatabase.RUNTIME)))
             .transactions(transactions(application))
-            .store(store.storeId())
+            .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
     return new WorkerBuilder(queue)
         .dispatcher(mishaps.striking(connections(DurableDatabase.DISPATCHER)))
         .workerId(provider.worker())
-        .executor(mishaps.striking(Executors.newCachedThreadPool()))
+        .threadPool(mishaps.striking(Executors.newCachedThreadPool()))
         .concurrency(EXECUTORS)
         .register(
             Arrays.stream(ProviderSafety.values())
@@ -87,7 +87,7 @@ final class SoakWorker {
   }
 
   /** Half of the workers leave the transactions to the library, as most users do. */
-  private Transactions transactions(DataSource application) {
+  private TransactionRunner transactions(DataSource application) {
     return seed % 2 == 0
         ? new OwnTransactions(application)
         : DSL.using(application, SQLDialect.POSTGRES)::transactionResult;
@@ -100,7 +100,7 @@ final class SoakWorker {
         new Thread(
             () -> {
               while (true) {
-                Patience.pause(2_000 + random.nextInt(6_000));
+                Retries.pause(2_000 + random.nextInt(6_000));
                 hold(pool, EXECUTORS, random.nextInt(1_500));
               }
             },
@@ -111,13 +111,13 @@ final class SoakWorker {
 
   private static void hold(DataSource pool, int connections, int millis) {
     if (connections == 0) {
-      Patience.pause(millis);
+      Retries.pause(millis);
       return;
     }
     try (Connection held = pool.getConnection()) {
       hold(pool, connections - 1, held.isClosed() ? 0 : millis);
     } catch (SQLException e) {
-      Patience.pause(millis); // the rest is in use
+      Retries.pause(millis); // the rest is in use
     }
   }
 

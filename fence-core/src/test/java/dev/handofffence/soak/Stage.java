@@ -5,18 +5,18 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
-import dev.handofffence.internal.acceptance.Acceptance;
-import dev.handofffence.internal.acceptance.AcceptanceLimits;
-import dev.handofffence.internal.administration.StoreAdministration;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.operator.Disabling;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.internal.operator.ScopeDisabler;
 import dev.handofffence.internal.operator.WhoAndWhy;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.Enqueuer;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.testing.history.Book;
+import dev.handofffence.testing.history.Observations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -29,7 +29,7 @@ final class Stage implements AutoCloseable {
   private static final int SCOPES = 6;
 
   final DurableDatabase database;
-  final Book book = new Book();
+  final Observations book = new Observations();
   final Provider provider;
   final List<ScopeId> scopes = new CopyOnWriteArrayList<>();
   final List<Accepted> accepted = new CopyOnWriteArrayList<>();
@@ -81,8 +81,8 @@ final class Stage implements AutoCloseable {
     deployment.incrementAndGet();
   }
 
-  Acceptance acceptance() {
-    return new Acceptance(store, applications, AcceptanceLimits.standard(), true);
+  Enqueuer acceptance() {
+    return new Enqueuer(store, applications, EnqueueLimits.standard(), true);
   }
 
   WorkOperator operator() {
@@ -91,12 +91,12 @@ final class Stage implements AutoCloseable {
 
   /** Disables a scope, unless transactions are in the way for longer than that. */
   void disable(ScopeId scope, Duration patience) {
-    WhoAndWhy decision = WhoAndWhy.because("gone").by("turmoil").id("gone");
-    new Disabling(store, operators).disable(scope, decision, patience);
+    WhoAndWhy decision = WhoAndWhy.because("gone").actor("turmoil").commandId("gone");
+    new ScopeDisabler(store, operators).disable(scope, decision, patience);
   }
 
   /** Cancels, and writes down when it is said that nothing was sent. Returns whether it did. */
-  boolean cancel(WorkFilter work, Decision decision) {
+  boolean cancel(WorkFilter work, AuditInfo decision) {
     boolean isDone = operator().cancel(work, decision).changed() > 0;
     operator().list(work.withState(WorkState.CANCELED), 1).forEach(w -> book.canceled(w.workId()));
     return isDone;

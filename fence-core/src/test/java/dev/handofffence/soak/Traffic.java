@@ -5,9 +5,9 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.internal.acceptance.Accepted;
-import dev.handofffence.internal.acceptance.Request;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.queue.Enqueued;
+import dev.handofffence.internal.queue.Request;
+import dev.handofffence.internal.store.WorkId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -24,13 +24,13 @@ final class Traffic {
   private static final int MOST_PENDING = 150;
   private static final int MOST_AT_ONCE = 30;
   private static final RetryPolicy PLAN =
-      RetryPolicy.at(
+      RetryPolicy.schedule(
               List.of(
                   Duration.ZERO,
                   Duration.ofMillis(700),
                   Duration.ofSeconds(2),
                   Duration.ofSeconds(6)))
-          .notAfter(Duration.ofSeconds(20));
+          .maxAge(Duration.ofSeconds(20));
   private static final Set<Problem> EXPLAINED =
       Set.of(Problem.SCOPE_DISABLED, Problem.DEADLINE_PASSED);
 
@@ -54,14 +54,14 @@ final class Traffic {
       if (pending() < MOST_PENDING) {
         accept(Stream.generate(this::request).limit(1 + random.nextInt(MOST_AT_ONCE)).toList());
       }
-      Patience.pause(100);
+      Retries.pause(100);
     }
     return made;
   }
 
   private int pending() {
-    return Patience.ask(
-        () -> Integer.parseInt(stage.database.ask("SELECT count(*) FROM durable.dispatch")));
+    return Retries.ask(
+        () -> Integer.parseInt(stage.database.queryValue("SELECT count(*) FROM durable.dispatch")));
   }
 
   private Request request() {
@@ -77,7 +77,7 @@ final class Traffic {
         switch (random.nextInt(10)) {
           case 0 -> request.delay(Duration.ofMillis(random.nextInt(2_000)));
           case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
-          case 2 -> request.retry(PLAN);
+          case 2 -> request.retryPolicy(PLAN);
           default -> request;
         });
   }
@@ -85,7 +85,7 @@ final class Traffic {
   /** Some commands are repeated; the checker compares the answers. */
   private void accept(List<Request> requests) {
     for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
-      List<OperationResult<Accepted>> answers = answers(requests);
+      List<OperationResult<Enqueued>> answers = answers(requests);
       for (int i = 0; i < requests.size(); i++) {
         if (answers.get(i).isSuccess()) {
           write(requests.get(i), answers.get(i).orElseThrow().workId());
@@ -95,7 +95,7 @@ final class Traffic {
   }
 
   private void write(Request request, UUID work) {
-    stage.book.accepted(
+    stage.book.enqueued(
         request.scope().value() + "/" + request.work().commandId(),
         work,
         request.work().delay(),
@@ -104,14 +104,14 @@ final class Traffic {
   }
 
   /** The answers of the active epoch; refusals are those that the turmoil explains. */
-  private List<OperationResult<Accepted>> answers(List<Request> requests) {
-    List<OperationResult<Accepted>> answers = ask(requests);
-    while (answers.contains(OperationResult.<Accepted>failure(Problem.EPOCH_MISMATCH))) {
-      Patience.pause(50);
+  private List<OperationResult<Enqueued>> answers(List<Request> requests) {
+    List<OperationResult<Enqueued>> answers = ask(requests);
+    while (answers.contains(OperationResult.<Enqueued>failure(Problem.EPOCH_MISMATCH))) {
+      Retries.pause(50);
       answers = ask(requests);
     }
-    for (OperationResult<Accepted> answer : answers) {
-      if (answer instanceof OperationResult.Failure<Accepted> refused
+    for (OperationResult<Enqueued> answer : answers) {
+      if (answer instanceof OperationResult.Failure<Enqueued> refused
           && !EXPLAINED.contains(refused.problem())) {
         throw new AssertionError("Acceptance was refused: " + refused.problem());
       }
@@ -119,7 +119,7 @@ final class Traffic {
     return answers;
   }
 
-  private List<OperationResult<Accepted>> ask(List<Request> requests) {
-    return Patience.ask(() -> stage.acceptance().acceptAll(requests));
+  private List<OperationResult<Enqueued>> ask(List<Request> requests) {
+    return Retries.ask(() -> stage.acceptance().enqueueAll(requests));
   }
 }

@@ -47,7 +47,7 @@ class WorkSoak {
           Fleet fleet = new Fleet(stage, server, seed)) {
         Traffic traffic = new Traffic(stage, seed);
         Background<Integer> commands = Background.start(traffic::run);
-        Turmoil turmoil = new Turmoil(stage, server, fleet, seed);
+        Chaos turmoil = new Chaos(stage, server, fleet, seed);
         report("struck: " + turmoil.run(time, () -> check(fleet, commands)));
         traffic.stop();
         report("commands of acceptance: " + commands.result());
@@ -83,17 +83,17 @@ class WorkSoak {
    * dead, nothing can be sent any more, and the operators can decide about everything.
    */
   private static void settle(Stage stage, Fleet fleet) {
-    Desk desk = new Desk(stage, fleet);
+    Operators desk = new Operators(stage, fleet);
     long giveUpAt = System.nanoTime() + DRAIN.toNanos();
     while (count(stage.database, "true") > 0 && System.nanoTime() - giveUpAt < 0) {
       fleet.close();
-      Patience.pause(500); // the provider may not have read yet what the dead have sent
+      Retries.pause(500); // the provider may not have read yet what the dead have sent
       desk.decideAll();
       fleet.start(stage.store(), stage.deployment(), 2);
       while (count(stage.database, "state <> 'suspended'") > 0
           && System.nanoTime() - giveUpAt < 0) {
         fleet.check();
-        Patience.pause(200);
+        Retries.pause(200);
       }
     }
     if (count(stage.database, "true") > 0) {
@@ -104,14 +104,14 @@ class WorkSoak {
   /** Works that have not ended, and ends that were not told. */
   private static int count(DurableDatabase database, String condition) {
     return Integer.parseInt(
-        database.ask(
+        database.queryValue(
             "SELECT (SELECT count(*) FROM durable.dispatch WHERE "
                 + condition
-                + ") + (SELECT count(*) FROM durable.notice)"));
+                + ") + (SELECT count(*) FROM durable.completion_event)"));
   }
 
   private static String summary(DurableDatabase database) {
-    return database.ask(
+    return database.queryValue(
         """
         SELECT string_agg(format('%s %s', kind, works), ', ' ORDER BY kind)
         FROM (SELECT concat_ws('/', state, reason) AS kind, count(*) AS works
@@ -123,7 +123,7 @@ class WorkSoak {
   }
 
   private static String events(DurableDatabase database) {
-    return database.ask(
+    return database.queryValue(
         """
         SELECT string_agg(format('%s %s', kind, entries), ', ' ORDER BY entries DESC, kind)
         FROM (SELECT concat_ws(':', event, code) AS kind, count(*) AS entries

@@ -1,7 +1,7 @@
 package dev.handofffence.surface;
 
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
@@ -10,7 +10,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.List;
@@ -57,10 +57,10 @@ final class Application implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return store.queue().scope(Store.TENANT.value());
+    return store.queue().scope(Store.SCOPE.value());
   }
 
-  WorkQueue queue(Transactions transactions) {
+  WorkQueue queue(TransactionRunner transactions) {
     return WorkQueue.builder(store.database.runtime()).transactions(transactions).build();
   }
 
@@ -80,7 +80,7 @@ final class Application implements AutoCloseable {
   Attempted attempt(
       WorkQueue queue, WorkContract<String, String> contract, Body<String, String> body) {
     AtomicReference<@Nullable WorkExit<String>> exit = new AtomicReference<>();
-    WorkId work = store.accept(contract);
+    WorkId work = store.enqueue(contract);
     worker(
             queue,
             new Executor<>(

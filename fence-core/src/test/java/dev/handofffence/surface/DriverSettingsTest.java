@@ -41,7 +41,8 @@ class DriverSettingsTest {
   }
 
   private static void assertIsSent(Application application, WorkQueue queue, String order) {
-    queue.acceptNow(Application.contract(ProviderSafety.IDEMPOTENT).request(order, "a note"));
+    queue.enqueueAndCommit(
+        Application.contract(ProviderSafety.IDEMPOTENT).request(order, "a note"));
 
     Attempted attempted =
         application.attempt(

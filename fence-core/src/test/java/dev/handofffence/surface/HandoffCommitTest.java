@@ -6,7 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.internal.transaction.OwnTransactions;
+import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
@@ -102,7 +102,8 @@ class HandoffCommitTest {
         attempt(tx -> tx.execute("INSERT INTO app.pair VALUES ('a', 'nobody')") == 1);
 
     assertNothingSent(attempted);
-    assertThat(application.store.database.ask("SELECT count(*) FROM app.pair")).isEqualTo("0");
+    assertThat(application.store.database.queryValue("SELECT count(*) FROM app.pair"))
+        .isEqualTo("0");
   }
 
   @Test

@@ -7,13 +7,13 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.transaction.OwnTransactions;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.surface.Application.Executor;
@@ -162,7 +162,7 @@ class HandoffExitsTest {
                         })
                     .thenSend(application::send));
 
-    assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("cancelled"));
+    assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("canceled"));
     assertThat(application.tables.isRecorded("stopped")).isFalse();
     assertNotSent(work, "ready");
   }
@@ -174,13 +174,13 @@ class HandoffExitsTest {
     WorkId work =
         attemptUntil(
             stop,
-            new Transactions() {
-              private final Transactions own =
+            new TransactionRunner() {
+              private final TransactionRunner own =
                   new OwnTransactions(application.store.database.runtime());
 
               @Override
-              public <T> T inNew(TransactionalCallable<T> body) {
-                T result = own.inNew(body);
+              public <T> T inNewTransaction(TransactionalCallable<T> body) {
+                T result = own.inNewTransaction(body);
                 stop(stop, token[0]);
                 return result;
               }
@@ -192,7 +192,7 @@ class HandoffExitsTest {
                   .thenSend(application::send);
             });
 
-    assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("cancelled"));
+    assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("canceled"));
     assertThat(application.tables.isRecorded("committed")).isTrue();
     assertNotSent(work, "ready");
   }
@@ -219,9 +219,9 @@ class HandoffExitsTest {
   void databaseThatGivesNoConnection_isTriedAgain() {
     Attempted attempted =
         attempt(
-            new Transactions() {
+            new TransactionRunner() {
               @Override
-              public <T> T inNew(TransactionalCallable<T> body) {
+              public <T> T inNewTransaction(TransactionalCallable<T> body) {
                 throw new DataAccessException("the pool is empty");
               }
             });
@@ -235,9 +235,9 @@ class HandoffExitsTest {
   void commitWithoutProof_isTriedAgain() {
     Attempted attempted =
         attempt(
-            new Transactions() {
+            new TransactionRunner() {
               @Override
-              public <T> T inNew(TransactionalCallable<T> body) {
+              public <T> T inNewTransaction(TransactionalCallable<T> body) {
                 try (Connection connection = application.store.database.runtime().getConnection()) {
                   connection.setAutoCommit(false);
                   T result = body.run(DSL.using(connection, SQLDialect.POSTGRES).configuration());
@@ -313,7 +313,8 @@ class HandoffExitsTest {
   @Test
   void sendThatNeverReturns_isInterruptedWhenItsTimeIsUp() throws Exception {
     WorkContract<String, String> contract =
-        Application.contract(ProviderSafety.MANUAL_RESOLUTION).lease(Duration.ofSeconds(10));
+        Application.contract(ProviderSafety.MANUAL_RESOLUTION)
+            .leaseDuration(Duration.ofSeconds(10));
     CountDownLatch sending = new CountDownLatch(1);
     Background<Attempted> attempt =
         Background.start(
@@ -353,7 +354,7 @@ class HandoffExitsTest {
     }
   }
 
-  private Attempted attempt(Transactions transactions) {
+  private Attempted attempt(TransactionRunner transactions) {
     return application.attempt(
         application.queue(transactions),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),
@@ -362,9 +363,9 @@ class HandoffExitsTest {
 
   /** Makes one attempt in a pass that ends when the source is cancelled. */
   private WorkId attemptUntil(
-      CancellationSource stop, Transactions transactions, Body<String, String> body) {
+      CancellationSource stop, TransactionRunner transactions, Body<String, String> body) {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
-    WorkId work = application.store.accept(contract);
+    WorkId work = application.store.enqueue(contract);
     application
         .worker(
             application.queue(transactions),

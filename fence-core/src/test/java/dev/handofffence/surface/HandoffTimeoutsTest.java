@@ -10,9 +10,9 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
-import dev.handofffence.fixture.Rival;
+import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.transaction.OwnTransactions;
+import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.surface.Application.Attempted;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -98,7 +98,7 @@ class HandoffTimeoutsTest {
     String ended =
         "SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = "
             + session.fetchValue("SELECT pg_backend_pid()");
-    WorkContext.Step stall =
+    WorkContext.Callback stall =
         tx -> {
           Waits.until(application.store.database, ended);
           return true;
@@ -123,7 +123,8 @@ class HandoffTimeoutsTest {
           attempt(
               queue,
               work -> {
-                try (Rival rival = Rival.open(application.store.database)) {
+                try (CompetingTransaction rival =
+                    CompetingTransaction.open(application.store.database)) {
                   rival.holdEpoch();
                   return work.handOff(tx -> true).thenSend(application::send);
                 }

@@ -6,9 +6,9 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -39,7 +39,7 @@ class SmallPoolTest {
 
   private static final int ORDERS = 40;
 
-  private final OneLogin owner = new OneLogin();
+  private final SingleRoleDatabase owner = new SingleRoleDatabase();
   private final HikariDataSource pool = pool(owner.login());
   private final WatchedPool watched = new WatchedPool(pool);
 
@@ -53,13 +53,13 @@ class SmallPoolTest {
   void fortyOrders_needNoSecondConnectionAndNoneWhileTheySend() throws Exception {
     WorkQueue queue = WorkQueue.of(watched);
     ChargeCard executor = new ChargeCard();
-    try (Worker worker = Worker.on(queue).register(executor).concurrency(8).start()) {
+    try (Worker worker = Worker.builder(queue).register(executor).concurrency(8).start()) {
       Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> worker.health().isHealthy());
       watched.watch();
       DSLContext db = DSL.using(watched, SQLDialect.POSTGRES);
       for (int i = 0; i < ORDERS; i++) {
         String key = "order-" + i;
-        db.transaction(tx -> queue.in(tx).accept(executor.contract().request(key, "a note")));
+        db.transaction(tx -> queue.in(tx).enqueue(executor.contract().request(key, "a note")));
       }
 
       assertThat(executor.told.await(300, TimeUnit.SECONDS)).isTrue();
@@ -69,10 +69,10 @@ class SmallPoolTest {
   }
 
   private final class ChargeCard
-      implements WorkExecutor<String, String>, WorkEndListener<String, String> {
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
     private final WorkContract<String, String> contract =
-        Application.contract(ProviderSafety.PROVIDER_KEYED).notifyEnd();
+        Application.contract(ProviderSafety.PROVIDER_KEYED).notifyOnCompletion();
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private final CountDownLatch told = new CountDownLatch(ORDERS);
 
@@ -93,7 +93,7 @@ class SmallPoolTest {
     }
 
     @Override
-    public void ended(DSLContext tx, Work<String, String> work) {
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
       told.countDown();
     }
   }

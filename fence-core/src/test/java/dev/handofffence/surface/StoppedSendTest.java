@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkListener;
@@ -14,9 +14,9 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.transaction.OwnTransactions;
-import dev.handofffence.internal.worker.BackgroundHost;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.surface.Application.Executor;
@@ -39,7 +39,8 @@ import org.junit.jupiter.api.Timeout;
 class StoppedSendTest {
 
   private static final WorkContract<String, String> ONE_ATTEMPT =
-      Application.contract(ProviderSafety.MANUAL_RESOLUTION).retry(RetryPolicy.attempts(1));
+      Application.contract(ProviderSafety.MANUAL_RESOLUTION)
+          .retryPolicy(RetryPolicy.maxAttempts(1));
 
   private static Application application;
 
@@ -61,7 +62,7 @@ class StoppedSendTest {
   /** A deployment in this moment is no reason to tell the customer that the payment failed. */
   @Test
   void workerThatStopsAfterTheCommit_sendsNothingAndCostsNoAttempt() throws Exception {
-    WorkId work = application.store.accept(ONE_ATTEMPT);
+    WorkId work = application.store.enqueue(ONE_ATTEMPT);
     CountDownLatch committed = new CountDownLatch(1);
     CountDownLatch stopped = new CountDownLatch(1);
     WorkerBuilder worker =
@@ -76,7 +77,7 @@ class StoppedSendTest {
               return given.handOff(tx -> true).thenSend(application::send);
             });
 
-    BackgroundHost host = worker.drainTimeout(Duration.ofMillis(1)).start();
+    DefaultWorker host = worker.drainTimeout(Duration.ofMillis(1)).start();
     committed.await();
     host.close();
 
@@ -91,7 +92,7 @@ class StoppedSendTest {
   @Test
   void handoffBetweenAnotherAndItsSend_isRefused() {
     AtomicReference<WorkContext<String, String>> attempt = new AtomicReference<>();
-    application.store.accept(ONE_ATTEMPT);
+    application.store.enqueue(ONE_ATTEMPT);
 
     worker(
             () ->
@@ -115,14 +116,14 @@ class StoppedSendTest {
   @Test
   void lateWriteOfAStepThatSaysNo_isTakenBack() {
     AtomicBoolean isChanged = new AtomicBoolean();
-    Transactions late =
-        new Transactions() {
-          private final Transactions own =
+    TransactionRunner late =
+        new TransactionRunner() {
+          private final TransactionRunner own =
               new OwnTransactions(application.store.database.runtime());
 
           @Override
-          public <T> T inNew(TransactionalCallable<T> body) {
-            return own.inNew(
+          public <T> T inNewTransaction(TransactionalCallable<T> body) {
+            return own.inNewTransaction(
                 tx -> {
                   T answer = body.run(tx);
                   flush(tx);
@@ -158,7 +159,7 @@ class StoppedSendTest {
     WorkListener listener =
         new WorkListener() {
           @Override
-          public void decided(Event event) {
+          public void onHandoff(Event event) {
             try {
               afterTheCommit.call();
             } catch (Exception e) {
@@ -170,7 +171,7 @@ class StoppedSendTest {
         WorkQueue.builder(application.store.database.runtime())
             .listener(listener)
             .build()
-            .scope(Store.TENANT.value());
+            .scope(Store.SCOPE.value());
     return application.worker(queue, new Executor<>(ONE_ATTEMPT, body));
   }
 }

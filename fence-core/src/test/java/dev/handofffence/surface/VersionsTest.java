@@ -8,9 +8,9 @@ import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -35,10 +35,10 @@ class VersionsTest {
   private final String name = "charge-" + UUID.randomUUID();
   private final WorkContract<Charge, String> today =
       WorkContract.of(name, Charge.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
-          .notifyEnd();
+          .notifyOnCompletion();
   private final WorkContract<ChargeIn, String> tomorrow =
       WorkContract.of(name, ChargeIn.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
-          .notifyEnd()
+          .notifyOnCompletion()
           .version(2)
           .upgrade(1, Charge.class, old -> new ChargeIn(old.cents, "EUR"));
 
@@ -58,7 +58,9 @@ class VersionsTest {
 
   /** Remembers the payloads that it has sent, reconciled and been told of. */
   private static final class Charging<P>
-      implements WorkExecutor<P, String>, WorkReconciler<P, String>, WorkEndListener<P, String> {
+      implements WorkExecutor<P, String>,
+          WorkReconciler<P, String>,
+          WorkCompletionHandler<P, String> {
 
     private final WorkContract<P, String> contract;
     private final List<P> sent = new CopyOnWriteArrayList<>();
@@ -95,7 +97,7 @@ class VersionsTest {
     }
 
     @Override
-    public void ended(DSLContext tx, Work<P, String> work) {
+    public void onCompletion(DSLContext tx, Work<P, String> work) {
       told.add(work.payload());
     }
   }
@@ -103,7 +105,7 @@ class VersionsTest {
   @Test
   void oldWork_isRunAndToldByNewWorkers() {
     Charging<ChargeIn> worker = new Charging<>(tomorrow);
-    application.queue().acceptNow(today.request(name, new Charge(100)));
+    application.queue().enqueueAndCommit(today.request(name, new Charge(100)));
 
     run(worker);
 
@@ -117,7 +119,7 @@ class VersionsTest {
   void newWork_isLeftToNewWorkers() {
     Charging<Charge> oldWorker = new Charging<>(today);
     Charging<ChargeIn> newWorker = new Charging<>(tomorrow);
-    application.queue().acceptNow(tomorrow.request(name, new ChargeIn(100, "USD")));
+    application.queue().enqueueAndCommit(tomorrow.request(name, new ChargeIn(100, "USD")));
 
     run(oldWorker);
     assertThat(application.queue().find(tomorrow, name).orElseThrow().state())
@@ -138,11 +140,11 @@ class VersionsTest {
     Charging<Charge> oldWorker = new Charging<>(today);
     oldWorker.losesAnswers = true;
     Charging<ChargeIn> newWorker = new Charging<>(tomorrow);
-    application.queue().acceptNow(today.request(name, new Charge(100)));
+    application.queue().enqueueAndCommit(today.request(name, new Charge(100)));
     application.worker(oldWorker).run(RunLimits.of(1));
 
     application.store.database.execute(
-        "UPDATE durable.dispatch SET ask_at = clock_timestamp() WHERE ask_at IS NOT NULL");
+        "UPDATE durable.dispatch SET reconcile_at = clock_timestamp() WHERE reconcile_at IS NOT NULL");
     run(newWorker);
 
     assertThat(newWorker.sent).isEmpty();

@@ -8,11 +8,11 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.administration.EpochChange;
-import dev.handofffence.internal.administration.RoleNames;
+import dev.handofffence.internal.admin.EpochChange;
+import dev.handofffence.internal.admin.RoleNames;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -42,17 +42,18 @@ class DocumentedLimitsTest {
 
   static Stream<Named<ThrowingCallable>> within() {
     return Stream.of(
-        Named.of("one attempt", () -> RetryPolicy.attempts(1)),
-        Named.of("a million attempts", () -> RetryPolicy.attempts(1_000_000)),
-        Named.of("equal delays", () -> RetryPolicy.attempts(2).delays(MILLI, MILLI)),
-        Named.of("a year's delay", () -> RetryPolicy.attempts(2).delays(MILLI, YEAR)),
-        Named.of("the shortest horizon", () -> RetryPolicy.attempts(2).notAfter(MILLI)),
+        Named.of("one attempt", () -> RetryPolicy.maxAttempts(1)),
+        Named.of("a million attempts", () -> RetryPolicy.maxAttempts(1_000_000)),
+        Named.of("equal delays", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, MILLI)),
+        Named.of("a year's delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR)),
+        Named.of("the shortest horizon", () -> RetryPolicy.maxAttempts(2).maxAge(MILLI)),
         Named.of(
-            "the longest horizon", () -> RetryPolicy.attempts(2).notAfter(YEAR.multipliedBy(10))),
+            "the longest horizon", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(10))),
         Named.of(
             "the shortest lease",
-            () -> CONTRACT.timeout(Duration.ofMillis(100)).lease(Duration.ofMillis(100))),
-        Named.of("the longest lease", () -> CONTRACT.timeout(Duration.ofDays(30)).lease(DAY)),
+            () -> CONTRACT.timeout(Duration.ofMillis(100)).leaseDuration(Duration.ofMillis(100))),
+        Named.of(
+            "the longest lease", () -> CONTRACT.timeout(Duration.ofDays(30)).leaseDuration(DAY)),
         Named.of("one Work", () -> RunLimits.of(1).within(NANO)),
         Named.of("ten thousand Works", () -> RunLimits.of(10_000)),
         Named.of("no patience", () -> EpochChange.of(EPOCH, "a", "b").within(Duration.ZERO)),
@@ -73,16 +74,20 @@ class DocumentedLimitsTest {
 
   static Stream<Named<ThrowingCallable>> beyond() {
     return Stream.of(
-        Named.of("no attempt", () -> RetryPolicy.attempts(0)),
-        Named.of("too many attempts", () -> RetryPolicy.attempts(1_000_001)),
-        Named.of("no delay", () -> RetryPolicy.attempts(2).delays(MILLI.minus(NANO), MILLI)),
-        Named.of("a long delay", () -> RetryPolicy.attempts(2).delays(MILLI, YEAR.plus(NANO))),
-        Named.of("shrinking delays", () -> RetryPolicy.attempts(2).delays(HOUR, MILLI)),
-        Named.of("no horizon", () -> RetryPolicy.attempts(2).notAfter(Duration.ZERO)),
-        Named.of("a long horizon", () -> RetryPolicy.attempts(2).notAfter(YEAR.multipliedBy(11))),
-        Named.of("a short lease", () -> CONTRACT.lease(Duration.ofMillis(99))),
-        Named.of("a long lease", () -> CONTRACT.timeout(DAY.multipliedBy(2)).lease(DAY.plus(NANO))),
-        Named.of("a lease above the timeout", () -> CONTRACT.timeout(HOUR).lease(HOUR.plus(NANO))),
+        Named.of("no attempt", () -> RetryPolicy.maxAttempts(0)),
+        Named.of("too many attempts", () -> RetryPolicy.maxAttempts(1_000_001)),
+        Named.of("no delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI.minus(NANO), MILLI)),
+        Named.of("a long delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR.plus(NANO))),
+        Named.of("shrinking delays", () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
+        Named.of("no horizon", () -> RetryPolicy.maxAttempts(2).maxAge(Duration.ZERO)),
+        Named.of("a long horizon", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(11))),
+        Named.of("a short lease", () -> CONTRACT.leaseDuration(Duration.ofMillis(99))),
+        Named.of(
+            "a long lease",
+            () -> CONTRACT.timeout(DAY.multipliedBy(2)).leaseDuration(DAY.plus(NANO))),
+        Named.of(
+            "a lease above the timeout",
+            () -> CONTRACT.timeout(HOUR).leaseDuration(HOUR.plus(NANO))),
         Named.of("a long timeout", () -> CONTRACT.timeout(Duration.ofDays(31))),
         Named.of("no Work", () -> RunLimits.of(0)),
         Named.of("too much Work", () -> RunLimits.of(10_001)),
@@ -144,7 +149,7 @@ class DocumentedLimitsTest {
   }
 
   private static RetryPolicy plan(List<Duration> offsets, Duration horizon) {
-    return RetryPolicy.at(offsets).notAfter(horizon);
+    return RetryPolicy.schedule(offsets).maxAge(horizon);
   }
 
   private static RetentionPolicy retention() {
@@ -156,8 +161,8 @@ class DocumentedLimitsTest {
     return WorkOperator.of(new PGSimpleDataSource()).list(WorkFilter.all(), limit);
   }
 
-  private static Decision decision(String actor, String reason, String id) {
-    return Decision.because(reason).by(actor).id(id);
+  private static AuditInfo decision(String actor, String reason, String id) {
+    return AuditInfo.reason(reason).actor(actor).commandId(id);
   }
 
   private static List<Duration> offsets(int number) {

@@ -1,7 +1,7 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.console.ConsoleUser;
-import dev.handofffence.console.ConsoleUser.Right;
+import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.console.FenceConsole;
 import dev.handofffence.spring.FenceProperties.Console;
 import dev.handofffence.spring.FenceProperties.Login;
@@ -39,12 +39,12 @@ class ConsoleAutoConfiguration {
   /** Refuses people without any of the roles: customers may be logged in as well. */
   private static Optional<ConsoleUser> byRoles(Roles roles, HttpServletRequest request) {
     Principal principal = request.getUserPrincipal();
-    Set<Right> rights = EnumSet.noneOf(Right.class);
+    Set<Permission> rights = EnumSet.noneOf(Permission.class);
     if (isInOneOf(roles.decide(), request)) {
-      rights.add(Right.DECIDE);
+      rights.add(Permission.OPERATE);
     }
     if (isInOneOf(roles.readPayloads(), request)) {
-      rights.add(Right.READ_PAYLOADS);
+      rights.add(Permission.READ_PAYLOADS);
     }
     return principal != null && (!rights.isEmpty() || isInOneOf(roles.see(), request))
         ? Optional.of(new ConsoleUser(principal.getName(), rights))

@@ -71,7 +71,7 @@ class FenceAutoConfiguration {
                     SingletonSupplier.of(
                         () -> TransactionManagers.of(fenceDatabase.source(), managers)),
                     SingletonSupplier.of(() -> settings(jooq))));
-    Optional.ofNullable(properties.storeId()).ifPresent(queue::store);
+    Optional.ofNullable(properties.storeId()).ifPresent(queue::storeId);
     Optional.ofNullable(properties.epoch()).ifPresent(queue::epoch);
     Optional.ofNullable(properties.handoff().lockTimeout()).ifPresent(queue::handoffLockTimeout);
     Optional.ofNullable(properties.handoff().statementTimeout())
@@ -103,7 +103,7 @@ class FenceAutoConfiguration {
         ShutdownTime.within(
             lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase());
     Worker.Builder worker =
-        Worker.on(queue)
+        Worker.builder(queue)
             .register(executors.values().toArray(new WorkExecutor<?, ?>[0]))
             .drainTimeout(shutdown.drain())
             .stopTimeout(shutdown.stop());
@@ -118,7 +118,7 @@ class FenceAutoConfiguration {
   }
 
   @Bean
-  @Conditional(OperatorLogin.class)
+  @Conditional(OperatorAccess.class)
   @ConditionalOnMissingBean
   WorkOperator workOperator(
       FenceProperties properties, Database fenceDatabase, SchemaDeployment fenceSchemaDeployment) {

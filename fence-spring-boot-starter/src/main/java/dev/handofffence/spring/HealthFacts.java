@@ -15,7 +15,7 @@ final class HealthFacts {
     return switch (health.state()) {
       case HEALTHY -> "UP";
       case NOT_STARTED, DRAINING, STOPPED -> "OUT_OF_SERVICE";
-      case STALE, UNAVAILABLE, INCOMPATIBLE -> "DOWN";
+      case STALLED, UNAVAILABLE, INCOMPATIBLE -> "DOWN";
     };
   }
 
@@ -23,16 +23,16 @@ final class HealthFacts {
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("state", health.state().name());
     health.problem().ifPresent(problem -> describe(problem, details));
-    health.observed().ifPresent(observed -> details.put("observed", observed));
+    health.detail().ifPresent(observed -> details.put("observed", observed));
     details.put("running", health.running());
-    details.put("places", health.places());
+    details.put("places", health.concurrency());
     details.put("stuck", health.stuck());
     return details;
   }
 
   private static void describe(Problem problem, Map<String, Object> details) {
     details.put("code", problem.code());
-    details.put("problem", problem.problem());
+    details.put("problem", problem.message());
     details.put("fix", problem.fix());
   }
 }

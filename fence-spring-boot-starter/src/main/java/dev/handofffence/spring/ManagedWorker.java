@@ -39,7 +39,7 @@ final class ManagedWorker implements Worker, SmartLifecycle {
     }
 
     @Override
-    public Optional<String> observed() {
+    public Optional<String> detail() {
       return Optional.empty();
     }
 
@@ -49,7 +49,7 @@ final class ManagedWorker implements Worker, SmartLifecycle {
     }
 
     @Override
-    public int places() {
+    public int concurrency() {
       return 0;
     }
 

@@ -53,7 +53,7 @@ final class RetentionRuns implements SmartInitializingSingleton, DisposableBean 
       Optional<RetentionPosition> from = Optional.of(RetentionPosition.START);
       while (from.isPresent() && stopped.getCount() > 0) {
         RetentionResult pass = retention.run(policy, from.get(), ROWS_OF_A_PASS);
-        removed += pass.removedWorks();
+        removed += pass.removedWork();
         from = pass.next();
       }
       LOG.info("Retention removed {} Works", removed);

@@ -2,7 +2,7 @@ package dev.handofffence.spring;
 
 import dev.handofffence.spring.FenceProperties.Login;
 import dev.handofffence.spring.FenceProperties.Schema;
-import dev.handofffence.store.Logins;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
@@ -42,8 +42,8 @@ final class SchemaDeployment implements InitializingBean {
       refuseRestrictedLogins();
       return WorkStore.of(database.source());
     }
-    Logins logins =
-        Logins.of(
+    DatabaseRoles logins =
+        DatabaseRoles.of(
             database.user(),
             required("dispatcher", properties.dispatcher()).username(),
             required("operator", properties.operator()).username());
@@ -53,7 +53,7 @@ final class SchemaDeployment implements InitializingBean {
     }
     Login viewer = properties.viewer();
     return WorkStore.of(database.as(owner))
-        .logins(viewer == null ? logins : logins.viewer(viewer.username()));
+        .roles(viewer == null ? logins : logins.viewer(viewer.username()));
   }
 
   /** The application's login would own the schema, and could do what they are there to prevent. */

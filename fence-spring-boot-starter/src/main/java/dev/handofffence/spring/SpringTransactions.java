@@ -1,6 +1,6 @@
 package dev.handofffence.spring;
 
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -16,7 +16,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Begins and joins Spring's transactions on the DataSource of the queue. */
-final class SpringTransactions implements Transactions {
+final class SpringTransactions implements TransactionRunner {
 
   /** Where a Configuration keeps the transaction that it belongs to. */
   private static final String STATUS = SpringTransactions.class.getName();
@@ -42,7 +42,7 @@ final class SpringTransactions implements Transactions {
 
   @Override
   @SuppressWarnings("NullAway") // null is what a body may answer
-  public <T> T inNew(TransactionalCallable<T> body) {
+  public <T> T inNewTransaction(TransactionalCallable<T> body) {
     TransactionTemplate transaction = new TransactionTemplate(manager.get());
     transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     transaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);

@@ -198,7 +198,7 @@ class ConsoleTest {
   private static UUID accept(String key) {
     return application
         .getBean(WorkQueue.class)
-        .acceptNow(Ping.CONTRACT.request(key, "a note"))
+        .enqueueAndCommit(Ping.CONTRACT.request(key, "a note"))
         .workId();
   }
 

@@ -59,7 +59,7 @@ class HandoffSettingsTest {
     try (var context =
         SmallContext.start(
             TestDatabase.create(), properties, SmallContext.OneDatabase.class, Probe.class)) {
-      context.getBean(WorkQueue.class).acceptNow(Ping.CONTRACT.request("key", "payload"));
+      context.getBean(WorkQueue.class).enqueueAndCommit(Ping.CONTRACT.request("key", "payload"));
 
       Probe probe = context.getBean(Probe.class);
       Eventually.that(() -> assertThat(probe.timeouts).containsExactly("2min", "3min", "4min"));

@@ -28,7 +28,7 @@ class PlainFlywayTest {
     try (var context =
         SmallContext.start(database, Map.of("fence.schema", mode), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
-      queue.acceptNow(Ping.CONTRACT.request("one", "1"));
+      queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
       Eventually.that(
           () ->
               assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())

@@ -5,9 +5,9 @@ import static dev.handofffence.WorkExit.failedWithoutEffect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -51,14 +51,14 @@ class ShopApplication {
 
   @Component
   static final class ChargeCard
-      implements WorkExecutor<Charge, String>, WorkEndListener<Charge, String> {
+      implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
     static final WorkContract<Charge, String> CONTRACT =
         WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
-            .retry(
+            .retryPolicy(
                 RetryPolicy.during(Duration.ofDays(1))
-                    .delays(Duration.ofMillis(100), Duration.ofSeconds(1)))
-            .notifyEnd();
+                    .backoff(Duration.ofMillis(100), Duration.ofSeconds(1)))
+            .notifyOnCompletion();
 
     private final Bank bank;
 
@@ -74,7 +74,7 @@ class ShopApplication {
     @Override
     public WorkExit<String> execute(WorkContext<Charge, String> work) {
       return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
-          .ifDenied(failedWithoutEffect("not_authorised"))
+          .ifDenied(failedWithoutEffect("not_authorized"))
           .thenSend(key -> bank.charge(key));
     }
 
@@ -84,7 +84,7 @@ class ShopApplication {
     }
 
     @Override
-    public void ended(DSLContext tx, Work<Charge, String> work) {
+    public void onCompletion(DSLContext tx, Work<Charge, String> work) {
       tx.execute(
           "update orders set payment = ? where id = ?",
           work.code().or(work::result).orElse("none"),
@@ -105,12 +105,12 @@ class ShopApplication {
 
     @Transactional
     public void create(String id, int customer) {
-      queue.accept(ChargeCard.CONTRACT.request(id, new Charge(id, customer)));
+      queue.enqueue(ChargeCard.CONTRACT.request(id, new Charge(id, customer)));
       database.update("insert into orders (id, customer_id) values (?, ?)", id, customer);
     }
 
     public void createWithoutTransaction(String id) {
-      queue.accept(ChargeCard.CONTRACT.request(id, new Charge(id, 1)));
+      queue.enqueue(ChargeCard.CONTRACT.request(id, new Charge(id, 1)));
     }
 
     String payment(String id) {

@@ -67,7 +67,7 @@ class SpringTransactionsTest {
   @Test
   void changedEntities_areWrittenByFlush() {
     int seen =
-        transactions.inNew(
+        transactions.inNewTransaction(
             tx -> {
               write("flushed");
               assertThat(count(tx, "flushed")).isZero();
@@ -79,7 +79,7 @@ class SpringTransactionsTest {
 
   @Test
   void settingsOfTheApplication_learnNothingOfTheTransaction() {
-    assertThat(transactions.<Integer>inNew(tx -> tx.data().size())).isEqualTo(1);
+    assertThat(transactions.<Integer>inNewTransaction(tx -> tx.data().size())).isEqualTo(1);
     assertThat(settings.data()).isEmpty();
   }
 
@@ -97,7 +97,7 @@ class SpringTransactionsTest {
 
   @Test
   void transactionInsideOfIt_isASavepoint() {
-    transactions.inNew(
+    transactions.inNewTransaction(
         tx -> {
           tx.dsl().execute("insert into note values ('kept')");
           assertThatThrownBy(
@@ -111,20 +111,20 @@ class SpringTransactionsTest {
               .hasMessage("rolled back");
           return 0;
         });
-    assertThat(transactions.<Integer>inNew(tx -> count(tx, "kept"))).isEqualTo(1);
-    assertThat(transactions.<Integer>inNew(tx -> count(tx, "lost"))).isZero();
+    assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "kept"))).isEqualTo(1);
+    assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "lost"))).isZero();
   }
 
   @Test
   void failedTransaction_isRolledBack() {
     assertThatThrownBy(
             () ->
-                transactions.inNew(
+                transactions.inNewTransaction(
                     tx -> {
                       tx.dsl().execute("insert into note values ('undone')");
                       throw new IOException("checked");
                     }))
         .hasRootCauseMessage("checked");
-    assertThat(transactions.<Integer>inNew(tx -> count(tx, "undone"))).isZero();
+    assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "undone"))).isZero();
   }
 }

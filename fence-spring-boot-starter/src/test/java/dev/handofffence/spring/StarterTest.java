@@ -55,7 +55,7 @@ class StarterTest {
   void customerWithoutAuthorisation_isNotCharged() {
     bean(Orders.class).create("order-2", 2);
     Eventually.that(
-        () -> assertThat(bean(Orders.class).payment("order-2")).isEqualTo("not_authorised"));
+        () -> assertThat(bean(Orders.class).payment("order-2")).isEqualTo("not_authorized"));
     assertThat(bean(WorkQueue.class).find(ChargeCard.CONTRACT, "order-2").orElseThrow().state())
         .isEqualTo(WorkState.FAILED);
   }

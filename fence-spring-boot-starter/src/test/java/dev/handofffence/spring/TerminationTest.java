@@ -53,7 +53,7 @@ class TerminationTest {
     public static void main(String[] arguments) {
       SpringApplication.run(Application.class, arguments)
           .getBean(WorkQueue.class)
-          .acceptNow(CONTRACT.request("one", "1"));
+          .enqueueAndCommit(CONTRACT.request("one", "1"));
     }
 
     @Bean

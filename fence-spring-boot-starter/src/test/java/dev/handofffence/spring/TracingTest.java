@@ -40,7 +40,7 @@ class TracingTest {
                   TRACE, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault()));
       try (Scope current = request.makeCurrent()) {
         assertThat(current).isNotNull();
-        queue.acceptNow(Ping.CONTRACT.request("one", "1"));
+        queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
       }
       assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().headers().get("traceparent"))
           .contains(TRACE);

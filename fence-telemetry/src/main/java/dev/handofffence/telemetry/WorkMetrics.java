@@ -88,7 +88,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   private static double busy(WorkerHealth health) {
-    return health.places() == 0 ? 0 : (double) health.running() / health.places();
+    return health.concurrency() == 0 ? 0 : (double) health.running() / health.concurrency();
   }
 
   /**
@@ -102,25 +102,25 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   /** Shows the lost leases as 0, since an increase from nothing is no increase to Prometheus. */
   @Override
-  public void started(Event event) {
-    timer(DELAY, "Time from due to begun", event).record(event.took());
+  public void onAttemptStarted(Event event) {
+    timer(DELAY, "Time from due to begun", event).record(event.duration());
     leasesLost(event);
   }
 
   @Override
-  public void decided(Event event) {
+  public void onHandoff(Event event) {
     registry
         .counter(HANDOFFS, "contract", event.contract(), "code", bounded(event.code()))
         .increment();
   }
 
   @Override
-  public void exited(Event event) {
-    timer(DURATION, "Time that executors took", event).record(event.took());
+  public void onAttemptFinished(Event event) {
+    timer(DURATION, "Time that executors took", event).record(event.duration());
   }
 
   @Override
-  public void lost(Event event) {
+  public void onLeaseLost(Event event) {
     leasesLost(event).increment();
   }
 
@@ -129,7 +129,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   @Override
-  public void ended(Event event) {
+  public void onOutcomeRecorded(Event event) {
     String outcome = event.state().map(WorkMetrics::outcome).orElse("unknown");
     registry
         .counter(

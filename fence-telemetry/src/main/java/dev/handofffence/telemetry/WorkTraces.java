@@ -66,7 +66,7 @@ public final class WorkTraces implements WorkListener {
   }
 
   @Override
-  public <P, R> WorkRequest<P, R> accepting(WorkRequest<P, R> request) {
+  public <P, R> WorkRequest<P, R> beforeEnqueue(WorkRequest<P, R> request) {
     Span span = span("send", request.contract().name(), SpanKind.PRODUCER).startSpan();
     Map<String, String> headers = new HashMap<>();
     W3CTraceContextPropagator.getInstance()
@@ -86,7 +86,7 @@ public final class WorkTraces implements WorkListener {
 
   @Override
   @SuppressWarnings("MustBeClosedChecker") // exited closes it, on the same thread
-  public void started(Event event) {
+  public void onAttemptStarted(Event event) {
     Context request =
         W3CTraceContextPropagator.getInstance()
             .extract(Context.root(), event.headers(), Headers.INSTANCE);
@@ -108,12 +108,12 @@ public final class WorkTraces implements WorkListener {
   }
 
   @Override
-  public void decided(Event event) {
+  public void onHandoff(Event event) {
     Instant now = Instant.now(); // a span has times of this machine
     Span span =
         tracer
             .spanBuilder("handoff " + event.contract())
-            .setStartTimestamp(now.minus(event.took()))
+            .setStartTimestamp(now.minus(event.duration()))
             .startSpan();
     event.code().ifPresent(code -> span.setAttribute(CODE, code));
     span.end(now);
@@ -121,7 +121,7 @@ public final class WorkTraces implements WorkListener {
 
   /** Every exit but a success has a code, and is an error of the attempt. */
   @Override
-  public void exited(Event event) {
+  public void onAttemptFinished(Event event) {
     Running attempt = running.get();
     if (attempt == null) {
       return;

@@ -36,7 +36,7 @@ record Happened(
   }
 
   @Override
-  public Duration took() {
+  public Duration duration() {
     return Duration.ofMillis(200);
   }
 }

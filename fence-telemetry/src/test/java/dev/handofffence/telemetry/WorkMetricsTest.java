@@ -59,7 +59,7 @@ class WorkMetricsTest {
     }
 
     @Override
-    public Optional<String> observed() {
+    public Optional<String> detail() {
       return Optional.empty();
     }
 
@@ -69,7 +69,7 @@ class WorkMetricsTest {
     }
 
     @Override
-    public int places() {
+    public int concurrency() {
       return 4;
     }
 
@@ -81,12 +81,12 @@ class WorkMetricsTest {
 
   private void everythingHappens() {
     metrics.watch(new Busy());
-    metrics.started(Happened.success());
-    metrics.decided(Happened.failure("prepared"));
-    metrics.exited(Happened.success());
-    metrics.ended(Happened.success());
-    metrics.ended(Happened.failure("provider_503"));
-    metrics.lost(Happened.success());
+    metrics.onAttemptStarted(Happened.success());
+    metrics.onHandoff(Happened.failure("prepared"));
+    metrics.onAttemptFinished(Happened.success());
+    metrics.onOutcomeRecorded(Happened.success());
+    metrics.onOutcomeRecorded(Happened.failure("provider_503"));
+    metrics.onLeaseLost(Happened.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.show(
           List.of(
@@ -120,14 +120,14 @@ class WorkMetricsTest {
 
   @Test
   void lostLeases_areShownBeforeTheFirstOne() {
-    metrics.started(Happened.success());
+    metrics.onAttemptStarted(Happened.success());
     assertThat(registry.scrape()).contains("fence_leases_lost_total{contract=\"charge-card\"} 0.0");
   }
 
   @Test
   void numberOfCodes_isBounded() {
     for (int i = 0; i < 1_000; i++) {
-      metrics.ended(Happened.failure("customer_" + i));
+      metrics.onOutcomeRecorded(Happened.failure("customer_" + i));
     }
     assertThat(registry.find(WorkMetrics.ATTEMPTS).counters()).hasSize(101);
     assertThat(registry.get(WorkMetrics.ATTEMPTS).tag("code", "other").counter().count())

@@ -37,7 +37,7 @@ class WorkTracesTest {
       WorkRequest<String, String> request =
           WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
               .request("order-1", "1");
-      return traces.accepting(request).headers();
+      return traces.beforeEnqueue(request).headers();
     } finally {
       checkout.end();
     }
@@ -48,9 +48,9 @@ class WorkTracesTest {
     Happened event =
         new Happened(
             attempt, Optional.empty(), Optional.of(code).filter(c -> !c.isEmpty()), headers);
-    traces.started(event);
-    traces.decided(event);
-    traces.exited(event);
+    traces.onAttemptStarted(event);
+    traces.onHandoff(event);
+    traces.onAttemptFinished(event);
   }
 
   private SpanData span(String name) {

@@ -6,6 +6,6 @@ final class Crash extends Error {
   private static final long serialVersionUID = 1L;
 
   Crash() {
-    super("The process of this attempt has died, says everyWayOut", null, false, false);
+    super("The process of this attempt has died, says verifyFailureModes", null, false, false);
   }
 }

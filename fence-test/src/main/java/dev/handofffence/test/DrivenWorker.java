@@ -67,7 +67,7 @@ final class DrivenWorker implements TestWorker {
 
   private static void fail(Problem problem) {
     throw new IllegalStateException(
-        "The worker has stopped: " + problem + ": " + problem.problem() + ' ' + problem.fix());
+        "The worker has stopped: " + problem + ": " + problem.message() + ' ' + problem.fix());
   }
 
   /**
@@ -90,7 +90,7 @@ final class DrivenWorker implements TestWorker {
 
   @Override
   public <P, R> Work<P, R> run(WorkRequest<P, R> request) {
-    queue.acceptNow(request);
+    queue.enqueueAndCommit(request);
     runDue();
     return queue.find(request.contract(), request.key()).orElseThrow();
   }
@@ -115,12 +115,12 @@ final class DrivenWorker implements TestWorker {
   }
 
   @Override
-  public <P, R> List<Work<P, R>> accepted(WorkContract<P, R> contract) {
+  public <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract) {
     return store.accepted(contract).stream().flatMap(work -> find(queue, contract, work)).toList();
   }
 
   @Override
-  public <P, R> List<Work<P, R>> accepted(Configuration transaction, WorkContract<P, R> contract) {
+  public <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract) {
     return store.accepted(transaction, contract).stream()
         .flatMap(work -> find(queue.in(transaction), contract, work))
         .toList();
@@ -132,13 +132,14 @@ final class DrivenWorker implements TestWorker {
   }
 
   @Override
-  public <P, R> void everyWayOut(WorkRequest<P, R> request, FakeProvider<?> provider) {
-    everyWayOut(() -> request, provider);
+  public <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider) {
+    verifyFailureModes(() -> request, provider);
   }
 
   @Override
-  public <P, R> void everyWayOut(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider) {
-    new EveryWayOut<>(queue, store, this, requests, provider).check();
+  public <P, R> void verifyFailureModes(
+      Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider) {
+    new FailureModeVerifier<>(queue, store, this, requests, provider).check();
   }
 
   /** Returns the executor of a contract. */
@@ -154,7 +155,7 @@ final class DrivenWorker implements TestWorker {
   private Worker.Builder worker(int depth) {
     while (workers.size() <= depth) {
       workers.add(
-          Worker.on(queue)
+          Worker.builder(queue)
               .dispatcher(dispatcher)
               .concurrency(places)
               .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));

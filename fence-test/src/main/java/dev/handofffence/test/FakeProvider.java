@@ -50,7 +50,7 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /** Returns a provider that drops repetitions of a key. */
-  public static <R extends @Nullable Object> FakeProvider<R> answering(
+  public static <R extends @Nullable Object> FakeProvider<R> returning(
       Supplier<? extends R> answer) {
     return new FakeProvider<>(answer, true);
   }
@@ -115,13 +115,13 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /** Lets the next call have its effect, and then lose its connection. */
-  public void loseAnswer() {
-    loseAnswer(new IllegalStateException("connection reset"));
+  public void dropResponse() {
+    dropResponse(new IllegalStateException("connection reset"));
   }
 
   /** Lets the next call have its effect, and then fail. */
-  public void loseAnswer(RuntimeException failure) {
-    beSlow(
+  public void dropResponse(RuntimeException failure) {
+    duringNextCall(
         () -> {
           throw failure;
         });
@@ -131,7 +131,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * Makes the next call slow: this happens between its effect and its answer, for example {@code
    * worker.advance(Duration.ofMinutes(1))}.
    */
-  public void beSlow(Runnable meanwhile) {
+  public void duringNextCall(Runnable meanwhile) {
     Objects.requireNonNull(meanwhile, "meanwhile");
     plan(
         new Behaviour() {
@@ -148,8 +148,8 @@ public final class FakeProvider<R extends @Nullable Object> {
 
   /**
    * Names an exception of the application's client that leaves open whether the effect happened,
-   * such as its timeout. {@link TestWorker#everyWayOut} throws it before and after the effect, as
-   * it does with the usual ones of the JDK.
+   * such as its timeout. {@link TestWorker#verifyFailureModes} throws it before and after the
+   * effect, as it does with the usual ones of the JDK.
    */
   public FakeProvider<R> mayThrow(Supplier<? extends Exception> unclear) {
     unclearFailures.add(Objects.requireNonNull(unclear, "unclear"));

@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.test.Way.End;
+import dev.handofffence.test.FaultScenario.End;
 import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -22,7 +22,8 @@ import org.jooq.impl.DSL;
 /** All failures that an attempt can meet. */
 final class Faults {
 
-  static final Way NONE = new Way("nothing went wrong", Point.BEGUN, attempt -> {}, End.ANY);
+  static final FaultScenario NONE =
+      new FaultScenario("nothing went wrong", Point.BEGUN, attempt -> {}, End.ANY);
 
   private static final List<Supplier<? extends Exception>> UNCLEAR_FAILURES =
       List.of(
@@ -56,8 +57,8 @@ final class Faults {
     this.others = others;
   }
 
-  List<Way> all(List<Supplier<? extends Exception>> ofTheApplication, boolean usesFence) {
-    List<Way> ways = new ArrayList<>(refusals());
+  List<FaultScenario> all(List<Supplier<? extends Exception>> ofTheApplication, boolean usesFence) {
+    List<FaultScenario> ways = new ArrayList<>(refusals());
     ways.addAll(ofTheDatabase());
     ways.addAll(betweenCommitAndSend(usesFence));
     Stream.concat(UNCLEAR_FAILURES.stream(), ofTheApplication.stream())
@@ -66,24 +67,26 @@ final class Faults {
     return ways;
   }
 
-  private List<Way> refusals() {
+  private List<FaultScenario> refusals() {
     return List.of(
         way("the lease ended before the handoff", Point.BEGUN, this::endLease),
         way("another worker took over before the handoff", Point.BEGUN, this::takeOver),
-        new Way(
+        new FaultScenario(
             "the tenant was disabled before the handoff",
             Point.BEGUN,
             this::disable,
             End.ANY,
             true),
-        new Way("the Work was cancelled before the handoff", Point.BEGUN, this::cancel, End.ANY),
-        new Way("the deadline passed before the handoff", Point.BEGUN, this::expire, End.ANY),
+        new FaultScenario(
+            "the Work was cancelled before the handoff", Point.BEGUN, this::cancel, End.ANY),
+        new FaultScenario(
+            "the deadline passed before the handoff", Point.BEGUN, this::expire, End.ANY),
         way("the epoch was rotated before the handoff", Point.BEGUN, this::rotateEpoch),
         way("the permit was settled before the handoff", Point.BEGUN, this::settlePermit),
         way("the lease ended during the step", Point.STEP_ANSWERED, this::endLease));
   }
 
-  private static List<Way> ofTheDatabase() {
+  private static List<FaultScenario> ofTheDatabase() {
     return List.of(
         way("a statement of the step failed", Point.STEP, Faults::failNextStatement),
         way(
@@ -96,8 +99,8 @@ final class Faults {
             attempt -> StoreFaultsSql.failCommit(attempt.transaction())));
   }
 
-  private List<Way> betweenCommitAndSend(boolean usesFence) {
-    List<Way> ways = new ArrayList<>();
+  private List<FaultScenario> betweenCommitAndSend(boolean usesFence) {
+    List<FaultScenario> ways = new ArrayList<>();
     ways.add(way("another Work ran between commit and send", Point.COMMITTED, others::runAnother));
     ways.add(
         way("another worker took over between commit and send", Point.COMMITTED, this::takeOver));
@@ -110,18 +113,19 @@ final class Faults {
     return ways;
   }
 
-  private static List<Way> ofTheProvider(Supplier<? extends Exception> failure) {
+  private static List<FaultScenario> ofTheProvider(Supplier<? extends Exception> failure) {
     String name = " (" + failure.get().getClass().getSimpleName() + ")";
-    Way.Fault fault =
+    FaultScenario.Fault fault =
         attempt -> {
           throw failure.get();
         };
     return List.of(
-        new Way("the provider failed before its effect" + name, Point.CALLED, fault, End.ANY),
+        new FaultScenario(
+            "the provider failed before its effect" + name, Point.CALLED, fault, End.ANY),
         way("the provider's answer was lost" + name, Point.APPLIED, fault));
   }
 
-  private List<Way> crashes() {
+  private List<FaultScenario> crashes() {
     return List.of(
         way("the process died before the handoff", Point.BEGUN, this::crash),
         way("the process died in the step", Point.STEP_ANSWERED, this::crashInStep),
@@ -131,8 +135,8 @@ final class Faults {
         way("the process died before its report", Point.RETURNED, this::crash));
   }
 
-  private static Way way(String when, Point at, Way.Fault fault) {
-    return new Way(when, at, fault, End.SUCCESS);
+  private static FaultScenario way(String when, Point at, FaultScenario.Fault fault) {
+    return new FaultScenario(when, at, fault, End.SUCCESS);
   }
 
   private void endLease(WatchedAttempt attempt) {

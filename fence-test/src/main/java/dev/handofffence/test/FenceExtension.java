@@ -84,7 +84,7 @@ final class FenceExtension
         TestServer.shared(context::getConfigurationParameter)
             .create(
                 new TestServer.Template(
-                    List.of(settings.migrations()), settings.restrictedLogins())));
+                    List.of(settings.migrations()), settings.restrictedRoles())));
   }
 
   private static FenceTest settings(@Nullable Class<?> type) {

@@ -38,5 +38,5 @@ public @interface FenceTest {
    * Whether the application has a restricted login, as in a hardened set-up: another one owns the
    * library's schema. By default one login does everything.
    */
-  boolean restrictedLogins() default false;
+  boolean restrictedRoles() default false;
 }

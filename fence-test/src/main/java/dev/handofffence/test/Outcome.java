@@ -45,7 +45,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
   void requireSuccess() {
     if (work.state() != WorkState.SUCCEEDED) {
       throw new AssertionError(
-          "everyWayOut needs a request that succeeds when nothing goes wrong, but this one is "
+          "verifyFailureModes needs a request that succeeds when nothing goes wrong, but this one is "
               + describeEnd());
     }
   }
@@ -150,11 +150,11 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
         mistakes.add(Mistake.FALSE_END);
-      } else if (run.way().end() == Way.End.SUCCESS) {
+      } else if (run.way().end() == FaultScenario.End.SUCCESS) {
         mistakes.add(Mistake.STUCK);
       }
     } else if (work.state() != WorkState.SUCCEEDED
-        && run.way().end() == Way.End.SUCCESS
+        && run.way().end() == FaultScenario.End.SUCCESS
         && isRepeatable()) {
       mistakes.add(Mistake.STUCK);
     }

@@ -15,17 +15,17 @@ import java.util.UUID;
  */
 final class Run {
 
-  private final Way way;
+  private final FaultScenario way;
   private final List<WatchedAttempt> attempts = new ArrayList<>();
   private final Deque<WatchedAttempt> running = new ArrayDeque<>();
   private final List<Runnable> repairs = new ArrayList<>();
   private boolean happened;
 
-  Run(Way way) {
+  Run(FaultScenario way) {
     this.way = way;
   }
 
-  Way way() {
+  FaultScenario way() {
     return way;
   }
 

@@ -56,7 +56,7 @@ final class StoreFaultsSql {
     tx.execute(
         """
         update durable.scope
-        set disabled_at = clock_timestamp(), disabled_by = 'everyWayOut', disable_reason = 'a test'
+        set disabled_at = clock_timestamp(), disabled_by = 'verifyFailureModes', disable_reason = 'a test'
         where scope_id = ?
         """,
         scope);

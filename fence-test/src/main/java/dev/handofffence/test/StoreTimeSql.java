@@ -17,10 +17,10 @@ final class StoreTimeSql {
       """
       (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
        union all select deadline_at, revision from durable.dispatch where state = 'ready'
-       union all select last_start_at, revision from durable.dispatch where state = 'ready'
+       union all select start_deadline_at, revision from durable.dispatch where state = 'ready'
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
-       union all select ask_at, revision from durable.dispatch where state = 'suspended'
-       union all select due_at, tries from durable.notice) as event
+       union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
+       union all select due_at, tries from durable.completion_event) as event
       """;
 
   private StoreTimeSql() {}
@@ -32,12 +32,12 @@ final class StoreTimeSql {
 
   /** Returns all scopes as the setting names them. */
   static String allScopes(DSLContext tx) {
-    return text(tx, "select coalesce(array_agg(scope_key)::text, '') from durable.every_scope");
+    return text(tx, "select coalesce(array_agg(scope_key)::text, '') from durable.all_scopes");
   }
 
   /** Returns whether the login may read the names of all scopes. */
   static boolean seesAllScopes(DSLContext tx) {
-    return text(tx, "select has_table_privilege('durable.every_scope', 'select')::text")
+    return text(tx, "select has_table_privilege('durable.all_scopes', 'select')::text")
         .equals("true");
   }
 
@@ -73,7 +73,7 @@ final class StoreTimeSql {
         update durable.dispatch
         set due_at = due_at - passed, leased_at = leased_at - passed,
             lease_expires_at = lease_expires_at - passed, deadline_at = deadline_at - passed,
-            last_start_at = last_start_at - passed, ask_at = ask_at - passed,
+            start_deadline_at = start_deadline_at - passed, reconcile_at = reconcile_at - passed,
             cancel_requested_at = cancel_requested_at - passed
         from (select ? * interval '1 microsecond') as time (passed)
         """,
@@ -81,12 +81,14 @@ final class StoreTimeSql {
     tx.execute(
         """
         update durable.work
-        set accepted_at = accepted_at - passed, ended_at = ended_at - passed,
+        set enqueued_at = enqueued_at - passed, finished_at = finished_at - passed,
             deadline_at = deadline_at - passed
         from (select ? * interval '1 microsecond') as time (passed)
         """,
         micros);
-    tx.execute("update durable.notice set due_at = due_at - ? * interval '1 microsecond'", micros);
+    tx.execute(
+        "update durable.completion_event set due_at = due_at - ? * interval '1 microsecond'",
+        micros);
   }
 
   static Optional<Duration> nextEvent(DSLContext tx) {
@@ -113,7 +115,8 @@ final class StoreTimeSql {
   static void clear(DSLContext tx) {
     showAllScopes(tx);
     tx.execute("delete from durable.dispatch");
-    tx.execute("delete from durable.notice"); // also those that the deletion before has left
+    tx.execute(
+        "delete from durable.completion_event"); // also those that the deletion before has left
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.work");

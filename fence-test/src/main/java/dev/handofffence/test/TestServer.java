@@ -1,6 +1,6 @@
 package dev.handofffence.test;
 
-import dev.handofffence.store.Logins;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,7 @@ final class TestServer {
   }
 
   /** Settings that databases of several test classes can share. */
-  record Template(List<String> migrations, boolean restrictedLogins) {}
+  record Template(List<String> migrations, boolean restrictedRoles) {}
 
   /**
    * Returns the server of this JVM, started at the first call.
@@ -67,7 +67,7 @@ final class TestServer {
     }
     String name = create(source);
     PooledDataSource application = login(name, APPLICATION);
-    if (!template.restrictedLogins) {
+    if (!template.restrictedRoles) {
       return new TestDatabase(
           application, application, application, () -> drop(name, List.of(application)));
     }
@@ -87,9 +87,9 @@ final class TestServer {
   private void fill(String database, Template template) {
     try (PooledDataSource application = login(database, APPLICATION);
         PooledDataSource owner = login(database, OWNER)) {
-      if (template.restrictedLogins) {
+      if (template.restrictedRoles) {
         ServerSql.allowSchemas(application, database, OWNER);
-        WorkStore.of(owner).logins(Logins.of(APPLICATION, DISPATCHER, OPERATOR)).deploy();
+        WorkStore.of(owner).roles(DatabaseRoles.of(APPLICATION, DISPATCHER, OPERATOR)).deploy();
       } else {
         WorkStore.of(application).deploy();
       }

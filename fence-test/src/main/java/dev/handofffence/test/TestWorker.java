@@ -45,10 +45,10 @@ public interface TestWorker {
   void advance(Duration time);
 
   /** Returns all Work of a contract, in the order in which it was accepted. */
-  <P, R> List<Work<P, R>> accepted(WorkContract<P, R> contract);
+  <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract);
 
   /** Does the same as seen from an open transaction, with what that has accepted itself. */
-  <P, R> List<Work<P, R>> accepted(Configuration transaction, WorkContract<P, R> contract);
+  <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract);
 
   /**
    * Runs the request once for every refusal of the fence, every failure of the database and the
@@ -60,8 +60,8 @@ public interface TestWorker {
    *
    * @throws AssertionError names each mistake, when it was seen, and what to do about it
    */
-  <P, R> void everyWayOut(WorkRequest<P, R> request, FakeProvider<?> provider);
+  <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider);
 
   /** Does the same with a new request for each run, where the application keeps rows for each. */
-  <P, R> void everyWayOut(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
+  <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
 }

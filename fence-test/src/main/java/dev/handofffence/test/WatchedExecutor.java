@@ -3,9 +3,9 @@ package dev.handofffence.test;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
 /** Runs the application's executor and sees what it does. */
-class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkEndListener<P, R> {
+class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
 
   private final WorkExecutor<P, R> application;
   private final Supplier<Run> runs;
@@ -54,9 +54,9 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkEndListener<P, R>
 
   @Override
   @SuppressWarnings("unchecked") // one object has one contract
-  public void ended(DSLContext tx, Work<P, R> work) throws Exception {
-    if (application instanceof WorkEndListener<?, ?> listener) {
-      ((WorkEndListener<P, R>) listener).ended(tx, work);
+  public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
+    if (application instanceof WorkCompletionHandler<?, ?> listener) {
+      ((WorkCompletionHandler<P, R>) listener).onCompletion(tx, work);
     }
   }
 

@@ -24,7 +24,7 @@ final class WatchedWork<P, R> implements WorkContext<P, R> {
   }
 
   @Override
-  public Handoff<Void, R> handOff(Step step) {
+  public Handoff<Void, R> handOff(Callback step) {
     return new WatchedHandoff<>(
         work.handOff(tx -> watched.step(tx, step::authorizeAndRecord, said -> said)), watched);
   }

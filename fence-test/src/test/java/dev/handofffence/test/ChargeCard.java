@@ -4,9 +4,9 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.util.UUID;
@@ -14,10 +14,12 @@ import org.jooq.DSLContext;
 
 /** An application's executor, with a ledger and an order that is told. */
 final class ChargeCard
-    implements WorkExecutor<ChargeCard.Charge, String>, WorkEndListener<ChargeCard.Charge, String> {
+    implements WorkExecutor<ChargeCard.Charge, String>,
+        WorkCompletionHandler<ChargeCard.Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED).notifyEnd();
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .notifyOnCompletion();
 
   private final PaymentProvider provider;
 
@@ -45,7 +47,7 @@ final class ChargeCard
   @Override
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
     return work.handOff(tx -> mayCharge(tx, work.payload()) && record(tx, work))
-        .ifDenied(failedWithoutEffect("not_authorised"))
+        .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(PaymentProvider.Declined.class, e -> failedWithoutEffect("card_declined"))
         .thenSend(key -> provider.charge(key, work.payload()));
   }
@@ -65,7 +67,7 @@ final class ChargeCard
   }
 
   @Override
-  public void ended(DSLContext tx, Work<Charge, String> work) {
+  public void onCompletion(DSLContext tx, Work<Charge, String> work) {
     tx.execute(
         "update orders set payment = ?, reference = ? where id = ?",
         work.state().name(),

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @FenceTest
 class ChargeCardTest {
 
-  final FakeProvider<String> bank = FakeProvider.answering(() -> "ch_1");
+  final FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
   final Charge charge = new Charge(UUID.randomUUID(), 4711, 1999);
 
   @BeforeEach
@@ -26,7 +26,7 @@ class ChargeCardTest {
 
   @Test
   void card_isChargedOnceWhateverHappens(TestWorker worker) {
-    worker.everyWayOut(ChargeCard.CONTRACT.request("order-1", charge), bank);
+    worker.verifyFailureModes(ChargeCard.CONTRACT.request("order-1", charge), bank);
   }
 
   @Test
@@ -34,14 +34,14 @@ class ChargeCardTest {
     Charge ofAnother = new Charge(UUID.randomUUID(), 4712, 1999);
     Work<Charge, String> work = worker.run(ChargeCard.CONTRACT.request("order-1", ofAnother));
     assertThat(work.state()).isEqualTo(WorkState.FAILED);
-    assertThat(work.code()).contains("not_authorised");
+    assertThat(work.code()).contains("not_authorized");
     assertThat(bank.effects()).isEmpty();
   }
 
   @Test
   void order_isToldWhenTheAnswerWasLost(TestWorker worker, WorkQueue queue, DSLContext db) {
     UUID order = new Orders(db, queue).create(4711, 1999);
-    bank.loseAnswer();
+    bank.dropResponse();
     worker.runDue();
     worker.advance(Duration.ofMinutes(1));
     assertThat(bank.calls()).hasSize(2);
@@ -54,7 +54,7 @@ class ChargeCardTest {
     db.transaction(
         tx -> {
           UUID order = new Orders(tx.dsl(), queue).create(4711, 1999);
-          assertThat(worker.accepted(tx, ChargeCard.CONTRACT))
+          assertThat(worker.enqueued(tx, ChargeCard.CONTRACT))
               .extracting(work -> work.payload().orderId())
               .containsExactly(order);
         });

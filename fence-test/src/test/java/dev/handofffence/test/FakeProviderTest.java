@@ -14,7 +14,7 @@ final class FakeProviderTest {
 
   @Test
   void repeatedKey_getsTheFirstAnswerAgain() {
-    FakeProvider<Integer> provider = FakeProvider.answering(answers::incrementAndGet);
+    FakeProvider<Integer> provider = FakeProvider.returning(answers::incrementAndGet);
     assertThat(provider.call(key)).isEqualTo(1);
     assertThat(provider.call(key)).isEqualTo(1);
     assertThat(provider.call(UUID.randomUUID())).isEqualTo(2);
@@ -31,9 +31,9 @@ final class FakeProviderTest {
 
   @Test
   void plannedFailures_happenInTheirOrder() {
-    FakeProvider<Integer> provider = FakeProvider.answering(answers::incrementAndGet);
+    FakeProvider<Integer> provider = FakeProvider.returning(answers::incrementAndGet);
     provider.failBefore(new UnsupportedOperationException());
-    provider.loseAnswer();
+    provider.dropResponse();
     assertThatThrownBy(() -> provider.call(key)).isInstanceOf(UnsupportedOperationException.class);
     assertThat(provider.effects()).isEmpty();
     assertThatThrownBy(() -> provider.call(key)).isInstanceOf(IllegalStateException.class);
@@ -43,7 +43,7 @@ final class FakeProviderTest {
 
   @Test
   void providerWithoutAnswer_answersNull() {
-    FakeProvider<Void> provider = FakeProvider.answering(() -> null);
+    FakeProvider<Void> provider = FakeProvider.returning(() -> null);
     assertThat(provider.call(key)).isNull();
     assertThat(provider.effects()).containsExactly(key);
   }

@@ -14,7 +14,7 @@ record Orders(DSLContext db, WorkQueue queue) {
         tx -> {
           queue
               .in(tx)
-              .accept(ChargeCard.CONTRACT.request("order-" + id, new Charge(id, customer, cents)));
+              .enqueue(ChargeCard.CONTRACT.request("order-" + id, new Charge(id, customer, cents)));
           tx.dsl().execute("insert into orders values (?)", id);
         });
     return id;

@@ -26,7 +26,7 @@ final class TestWorkerTest {
   private static final WorkContract<String, String> CONTRACT =
       WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED);
 
-  private final FakeProvider<String> provider = FakeProvider.answering(() -> "250 OK");
+  private final FakeProvider<String> provider = FakeProvider.returning(() -> "250 OK");
   private final TestWorker worker;
   private final WorkQueue queue;
 
@@ -69,8 +69,8 @@ final class TestWorkerTest {
   void attemptsOfAPlan_happenAtTheirTimes() {
     failBefore(2);
     RetryPolicy plan =
-        RetryPolicy.at(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
-    Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retry(plan));
+        RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
+    Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retryPolicy(plan));
     assertThat(work.attempt()).isEqualTo(1);
     worker.advance(Duration.ofHours(2));
     assertThat(queue.find(CONTRACT, "mail-1").orElseThrow().attempt()).isEqualTo(2);
@@ -98,7 +98,7 @@ final class TestWorkerTest {
 
   @Test
   void slowCall_losesItsLease() {
-    provider.beSlow(() -> worker.advance(CONTRACT.lease().plusMinutes(1)));
+    provider.duringNextCall(() -> worker.advance(CONTRACT.leaseDuration().plusMinutes(1)));
     worker.run(CONTRACT.request("mail-1", "hello"));
     assertThat(provider.calls()).hasSize(2);
     assertThat(provider.effects()).hasSize(1);
@@ -114,19 +114,19 @@ final class TestWorkerTest {
 
   @Test
   void acceptedWork_isSeenInItsOpenTransaction(DSLContext db) {
-    queue.scope("tenant-1").acceptNow(CONTRACT.request("mail-1", "hello"));
+    queue.scope("tenant-1").enqueueAndCommit(CONTRACT.request("mail-1", "hello"));
     assertThatThrownBy(
             () ->
                 db.transaction(
                     tx -> {
-                      queue.scope("tenant-2").in(tx).accept(CONTRACT.request("mail-2", "hello"));
-                      assertThat(worker.accepted(tx, CONTRACT))
+                      queue.scope("tenant-2").in(tx).enqueue(CONTRACT.request("mail-2", "hello"));
+                      assertThat(worker.enqueued(tx, CONTRACT))
                           .extracting(Work::key)
                           .containsExactly("mail-1", "mail-2");
                       throw new UnsupportedOperationException("rolls back");
                     }))
         .isInstanceOf(UnsupportedOperationException.class);
-    assertThat(worker.accepted(CONTRACT)).extracting(Work::scope).containsExactly("tenant-1");
+    assertThat(worker.enqueued(CONTRACT)).extracting(Work::scope).containsExactly("tenant-1");
   }
 
   @Nested

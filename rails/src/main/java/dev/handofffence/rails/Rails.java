@@ -12,19 +12,19 @@ final class Rails {
 
   /**
    * Tests of what a pooler in transaction mode promises. Others listen or ask for settings of their
-   * own session (most of HostWakeTest, acceptance), or count or cut connections of the server,
-   * which the pooler keeps as it likes (HostStopTest, HostRestartTest, and the four methods at the
-   * end).
+   * own session (most of WorkerWakeTest, acceptance), or count or cut connections of the server,
+   * which the pooler keeps as it likes (WorkerStopTest, WorkerRestartTest, and the four methods at
+   * the end).
    */
   static final String POOLED_TESTS =
-      "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,AcceptanceMatrixTest,"
-          + "PumpExitTest,PumpFenceTest,PumpPassTest,PumpTokenTest,ClaimRaceTest,StoppedPassTest,"
-          + "HostLossTest,ContractTest,WhatFollowsTest,ReportTest,OverdueTest,ShopTest,"
-          + "TenantsTest,HostWakeTest#hostThatDoesNotListen_polls,"
-          + "!StoppedPassTest#otherIsolationLevel_doesNothing,"
-          + "!StoppedPassTest#passThatFails_keepsThePlacesOfWhatRuns,"
-          + "!HostLossTest#readOnlyServer_isLeftForTheOneThatCanBeWritten,"
-          + "!HostLossTest#hostThatIsClosedDuringAnOutage_stopsAllTheSame";
+      "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,EnqueueMatrixTest,"
+          + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
+          + "WorkerLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
+          + "TenantsTest,WorkerWakeTest#hostThatDoesNotListen_polls,"
+          + "!StoppedRunTest#otherIsolationLevel_doesNothing,"
+          + "!StoppedRunTest#passThatFails_keepsThePlacesOfWhatRuns,"
+          + "!WorkerLossTest#readOnlyServer_isLeftForTheOneThatCanBeWritten,"
+          + "!WorkerLossTest#hostThatIsClosedDuringAnOutage_stopsAllTheSame";
 
   private static final Versions VERSIONS = Versions.read();
 

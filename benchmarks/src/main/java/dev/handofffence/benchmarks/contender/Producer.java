@@ -9,7 +9,7 @@ public interface Producer extends AutoCloseable {
   void accept(String payload) throws Exception;
 
   /** Accepts many jobs in as few commits as the library's public API allows. */
-  void acceptAll(List<String> payloads) throws Exception;
+  void enqueueAll(List<String> payloads) throws Exception;
 
   /** Leaves no connection open. */
   @Override

@@ -27,12 +27,14 @@ final class FenceProducer implements Producer {
 
   @Override
   public void accept(String payload) {
-    next().acceptNow(Contracts.request(job, payload));
+    next().enqueueAndCommit(Contracts.request(job, payload));
   }
 
   @Override
-  public void acceptAll(List<String> payloads) {
-    next().acceptAllNow(payloads.stream().map(payload -> Contracts.request(job, payload)).toList());
+  public void enqueueAll(List<String> payloads) {
+    next()
+        .enqueueAllAndCommit(
+            payloads.stream().map(payload -> Contracts.request(job, payload)).toList());
   }
 
   private WorkQueue next() {

@@ -1,7 +1,7 @@
 package dev.handofffence.benchmarks.fence;
 
 import dev.handofffence.benchmarks.server.Database;
-import dev.handofffence.store.Logins;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
@@ -26,7 +26,7 @@ final class FenceSchema {
   static void create(DataSource superuser) throws SQLException, IOException {
     run(superuser, roleSettings() + resource(CREATE_ROLES));
     WorkStore.of(PostgresServer.actingAs(OWNER, superuser))
-        .logins(Logins.of(RUNTIME, DISPATCHER, OPERATOR))
+        .roles(DatabaseRoles.of(RUNTIME, DISPATCHER, OPERATOR))
         .deploy();
     run(superuser, ApplicationTables.DDL + grantsOfApplication());
   }

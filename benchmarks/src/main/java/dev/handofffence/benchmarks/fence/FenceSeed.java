@@ -1,6 +1,6 @@
 package dev.handofffence.benchmarks.fence;
 
-import dev.handofffence.internal.identity.Fingerprint;
+import dev.handofffence.internal.store.Fingerprint;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -65,7 +65,7 @@ final class FenceSeed {
     return Stream.of(
         """
         INSERT INTO durable.contract (contract_key, name, version, payload_format, result_format, provider_safety,
-          max_attempts, retry_initial, retry_maximum, lease_duration, lease_max_lifetime)
+          max_attempts, retry_initial, retry_maximum, lease_duration, attempt_timeout)
         VALUES (1, 'bench-job', '1', 'text', 'text', 'idempotent', 10, '1 s', '1 min', '30 s', '1 h')
         ON CONFLICT DO NOTHING
         """,
@@ -77,7 +77,7 @@ final class FenceSeed {
             + ") AS names ON CONFLICT DO NOTHING",
         """
         INSERT INTO durable.work (scope_key, work_id, contract_key, command_id, idempotency_key, fingerprint, payload,
-          accepted_at)
+          enqueued_at)
         SELECT durable.scope_key(%s), %s, 1, gen_random_uuid()::text, gen_random_uuid()::text,
           decode('%s', 'hex'), convert_to('%s', 'UTF8'), now() - interval '1 day'
         """

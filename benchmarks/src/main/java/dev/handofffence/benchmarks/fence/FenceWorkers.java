@@ -33,7 +33,7 @@ final class FenceWorkers implements Workers {
             .pool(OWN_CONNECTIONS + (execution.hasTransaction() ? workers : 0));
     this.dispatcher = FenceSchema.asDispatcher(database).pool(1);
     this.builder =
-        Worker.on(WorkQueue.of(pool))
+        Worker.builder(WorkQueue.of(pool))
             .dispatcher(dispatcher)
             .register(new JobExecutor(job, execution, pool, body))
             .concurrency(workers);

@@ -32,9 +32,9 @@ public final class LiveInvocation implements AutoCloseable {
   private LiveInvocation(Database database) throws SQLException {
     this.pool = FenceSchema.asRuntime(database).pool(CONNECTIONS);
     WorkQueue queue = WorkQueue.of(pool);
-    queue.acceptNow(Contracts.request(JOB, "x".repeat(100)));
+    queue.enqueueAndCommit(Contracts.request(JOB, "x".repeat(100)));
     Worker.Builder worker =
-        Worker.on(queue)
+        Worker.builder(queue)
             .dispatcher(FenceSchema.asDispatcher(database).unpooled())
             .register(new Waiting());
     this.running = new Thread(() -> worker.runOnce(1, Duration.ofMinutes(1)), "live-invocation");

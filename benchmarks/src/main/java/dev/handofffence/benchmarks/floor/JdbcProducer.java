@@ -31,7 +31,7 @@ final class JdbcProducer implements Producer {
   }
 
   @Override
-  public void acceptAll(List<String> payloads) throws SQLException {
+  public void enqueueAll(List<String> payloads) throws SQLException {
     try (var connection = pool.getConnection();
         var statement = connection.prepareStatement(many)) {
       statement.setArray(1, connection.createArrayOf("text", payloads.toArray()));

@@ -22,8 +22,8 @@ final class HandWrittenFence implements AutoCloseable {
           + " AND current_setting('transaction_read_only') = 'off'";
 
   private static final String IS_OURS =
-      "store_id = :store AND active_epoch = :epoch AND schema_version >= 1 AND oldest_writer <= 1"
-          + " AND oldest_reader <= oldest_writer AND oldest_writer <= schema_version";
+      "store_id = :store AND active_epoch = :epoch AND schema_version >= 1 AND min_writer_version <= 1"
+          + " AND min_reader_version <= min_writer_version AND min_writer_version <= schema_version";
 
   private static final String SESSION =
       """
@@ -41,7 +41,7 @@ final class HandWrittenFence implements AutoCloseable {
 
   private static final String STORE =
       """
-      SELECT store_id, active_epoch, schema_version, oldest_reader, oldest_writer,
+      SELECT store_id, active_epoch, schema_version, min_reader_version, min_writer_version,
         CASE WHEN %1$s THEN pg_advisory_xact_lock_shared(:scope) END IS NOT NULL,
         CASE WHEN %1$s THEN set_config('durable.handoff', epoch_no::text, true) END
       FROM durable.store WHERE %2$s

@@ -78,7 +78,7 @@ public final class DbSchedulerContender implements Contender, Seedable {
       }
 
       @Override
-      public void acceptAll(List<String> payloads) {
+      public void enqueueAll(List<String> payloads) {
         Instant now = Instant.now();
         client.scheduleBatch(
             new ArrayList<>(payloads.stream().map(each -> task.instance(id(), each)).toList()),

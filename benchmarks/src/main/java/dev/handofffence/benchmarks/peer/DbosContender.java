@@ -68,7 +68,7 @@ public final class DbosContender implements Contender {
       }
 
       @Override
-      public void acceptAll(List<String> payloads) {
+      public void enqueueAll(List<String> payloads) {
         payloads.forEach(this::accept);
       }
 

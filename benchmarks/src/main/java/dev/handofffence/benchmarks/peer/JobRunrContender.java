@@ -85,7 +85,7 @@ public final class JobRunrContender implements Contender {
       }
 
       @Override
-      public void acceptAll(List<String> payloads) {
+      public void enqueueAll(List<String> payloads) {
         scheduler.enqueue(payloads.stream().map(PayloadRequest::new));
       }
 

@@ -84,7 +84,7 @@ public final class QuartzContender implements Contender {
       }
 
       @Override
-      public void acceptAll(List<String> payloads) throws SchedulerException {
+      public void enqueueAll(List<String> payloads) throws SchedulerException {
         Set<Trigger> triggers = new HashSet<>();
         payloads.forEach(payload -> triggers.add(trigger(job, payload)));
         scheduler.scheduleJobs(Map.of(job, triggers), true);

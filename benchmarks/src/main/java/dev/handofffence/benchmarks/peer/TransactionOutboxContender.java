@@ -56,7 +56,7 @@ public final class TransactionOutboxContender implements Contender {
       }
 
       @Override
-      public void acceptAll(List<String> payloads) {
+      public void enqueueAll(List<String> payloads) {
         transactions.inTransaction(
             tx -> {
               Calls calls = outbox.schedule(Calls.class);

@@ -49,7 +49,7 @@ final class Acceptors {
     if (size == 1) {
       producer.accept(Bodies.payload());
     } else {
-      producer.acceptAll(Stream.generate(Bodies::payload).limit(size).toList());
+      producer.enqueueAll(Stream.generate(Bodies::payload).limit(size).toList());
     }
     accepted.addAndGet(size);
   }

@@ -61,20 +61,21 @@ class FencedCharge implements WorkExecutor<Integer, String> {
           default -> throw new IllegalArgumentException(strategy + " runs on db-scheduler");
         };
     String name = "charge-" + strategy.name().toLowerCase(Locale.ROOT);
-    return WorkContract.of(name, Integer.class, String.class, safety).lease(WorkerMain.LEASE);
+    return WorkContract.of(name, Integer.class, String.class, safety)
+        .leaseDuration(WorkerMain.LEASE);
   }
 
   static void enqueue(WorkQueue queue, Payment payment) {
     queue
         .scope(payment.tenant())
-        .acceptNow(
+        .enqueueAndCommit(
             contractOf(payment.strategy())
                 .request(payment.key(), payment.id())
                 .header(PAYMENT_HEADER, Integer.toString(payment.id())));
   }
 
   static Worker start(DataSource pool, ProviderClient provider, int threads) {
-    return Worker.on(WorkQueue.builder(pool).listener(new AfterCheck(provider)).build())
+    return Worker.builder(WorkQueue.builder(pool).listener(new AfterCheck(provider)).build())
         .register(
             new FencedCharge(Strategy.KEYED, provider),
             new FencedCharge(Strategy.MANUAL, provider),
@@ -101,7 +102,7 @@ class FencedCharge implements WorkExecutor<Integer, String> {
   private record AfterCheck(ProviderClient provider) implements WorkListener {
 
     @Override
-    public void decided(WorkListener.Event event) {
+    public void onHandoff(WorkListener.Event event) {
       int id = Integer.parseInt(Objects.requireNonNull(event.headers().get(PAYMENT_HEADER)));
       String decision = event.code().orElseThrow();
       provider.decided(id, decision);

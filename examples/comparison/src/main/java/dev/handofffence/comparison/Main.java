@@ -67,7 +67,7 @@ public final class Main {
   }
 
   static ConsoleServer serveConsole(Harness harness) throws IOException {
-    ConsoleUser you = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Right.class));
+    ConsoleUser you = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Permission.class));
     return ConsoleServer.start(
         FenceConsole.of(harness.dataSource()),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),

@@ -7,7 +7,7 @@ import com.github.kagkarlsson.scheduler.task.TaskInstance;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.comparison.Result.Status;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -90,7 +90,7 @@ final class PaymentDatabase implements AutoCloseable {
           db.execute("UPDATE payment SET authorized = false WHERE id = ?", payment.id());
       case TENANT_DISABLED -> {
         if (payment.strategy().isFenced()) {
-          operator.disable(payment.tenant(), Decision.because("account closed"));
+          operator.disableScope(payment.tenant(), AuditInfo.reason("account closed"));
         } else {
           db.execute("UPDATE tenant SET enabled = false WHERE id = ?", payment.tenant());
         }
@@ -122,9 +122,9 @@ final class PaymentDatabase implements AutoCloseable {
   }
 
   private boolean awaitsReconciler(Payment payment) {
-    var job = operator.list(WorkFilter.key(payment.key()), 1).get(0);
+    var job = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
     boolean changedSince = job.suspendReason().isEmpty();
-    return changedSince || (payment.strategy() == Strategy.RECONCILER && job.isInDoubt());
+    return changedSince || (payment.strategy() == Strategy.RECONCILER && job.ambiguous());
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
 import java.util.Objects;
 import java.util.UUID;
 

@@ -9,7 +9,7 @@ public enum Decision {
   /** It did not happen, and cannot any more. */
   NOT_APPLIED,
   /** One more attempt, at once. */
-  AGAIN,
+  RETRIED,
   /** Go on: what held the Work up is gone. */
   RELEASED
 }

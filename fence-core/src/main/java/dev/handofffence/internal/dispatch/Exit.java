@@ -11,7 +11,7 @@ public enum Exit {
   /** The executor says that nothing was sent and nothing will be. */
   NO_EFFECT,
   /** Permitted and never begun, for want of a place: runs as soon as possible, costs no attempt. */
-  HANDED_BACK,
+  CLAIM_RELEASED,
   /** Permitted and not begun, since an earlier attempt still runs here: a pause, no attempt. */
   POSTPONED,
   /** The payload cannot be read or the executor not built here: others may try, no attempt. */

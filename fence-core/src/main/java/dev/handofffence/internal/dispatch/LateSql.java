@@ -5,7 +5,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.step;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -69,7 +69,7 @@ final class LateSql {
                 .and(DISPATCH.WORK_ID.eq(WORK_KEY)));
     Field<String> ofWork =
         field(
-            select(WORK.ENDED.cast(SQLDataType.VARCHAR))
+            select(WORK.FINAL_STATE.cast(SQLDataType.VARCHAR))
                 .from(WORK)
                 .where(WORK.SCOPE_KEY.eq(SCOPE))
                 .and(WORK.WORK_ID.eq(WORK_KEY)));
@@ -77,8 +77,8 @@ final class LateSql {
         with(permit(), settle(), record())
             .select(
                 column("own", IS_REPEATED),
-                coalesce(ofDispatch, ofWork, inline(RulesSql.SUCCEEDED)))
-            .from(step("own")));
+                coalesce(ofDispatch, ofWork, inline(TransitionSql.SUCCEEDED)))
+            .from(cte("own")));
   }
 
   /** Locks nothing: only a handoff locks a permit without writing it, which proves its commit. */
@@ -93,7 +93,8 @@ final class LateSql {
             .or(
                 told.eq(inline(PermitState.applied.getLiteral()))
                     .and(
-                        coalesce(PERMIT.CODE, inline("")).eq(inline(RulesSql.SUCCEEDED_TOO_LATE))));
+                        coalesce(PERMIT.CODE, inline(""))
+                            .eq(inline(TransitionSql.SUCCEEDED_TOO_LATE))));
     Condition isCleared =
         PERMIT
             .STATE
@@ -120,7 +121,7 @@ final class LateSql {
                 .set(PERMIT.STATE, inline(PermitState.no_effect))
                 .set(PERMIT.SETTLED_AT, SessionSettings.clock())
                 .set(PERMIT.CODE, REPORTED_CODE)
-                .from(step("own"))
+                .from(cte("own"))
                 .where(PERMIT.SCOPE_KEY.eq(SCOPE))
                 .and(PERMIT.WORK_ID.eq(WORK_KEY))
                 .and(PERMIT.LEASE_GENERATION.eq(column("own", PERMIT.LEASE_GENERATION)))
@@ -145,9 +146,9 @@ final class LateSql {
                             column("own", PERMIT.LEASE_GENERATION),
                             WORK_KEY,
                             inline("quarantined"),
-                            when(REPORTED_CODE.eq(inline("")), inline(RulesSql.SUCCEEDED))
+                            when(REPORTED_CODE.eq(inline("")), inline(TransitionSql.SUCCEEDED))
                                 .otherwise(REPORTED_CODE))
-                        .from(step("own"))
+                        .from(cte("own"))
                         .where(condition(column("own", IS_REPEATED)).not()))
                 .returning(WORK_EVENT.WORK_ID));
   }

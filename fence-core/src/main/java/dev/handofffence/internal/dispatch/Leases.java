@@ -7,16 +7,16 @@ import static dev.handofffence.internal.sql.ColumnArrays.texts;
 import static dev.handofffence.internal.sql.ColumnArrays.uuids;
 
 import dev.handofffence.generated.enums.PermitState;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -35,22 +35,23 @@ import org.jspecify.annotations.Nullable;
  * The leases of one worker: taken, renewed and ended with the runtime's login.
  *
  * <p>Each call is one round trip and one transaction, on a connection in autocommit mode. None
- * waits for a row lock but {@link #endAlone}. In another store or epoch nothing is found and
- * nothing is written; {@link Places#look} says so. Thread-safe.
+ * waits for a row lock but {@link #finishOne}. In another store or epoch nothing is found and
+ * nothing is written; {@link DispatchPoller#poll} says so. Thread-safe.
  */
 public final class Leases {
 
-  private static final Script TAKE = Script.of(TripSql.ENTER, TakeSql.TAKE);
-  private static final Script TAKE_AND_NAME = Script.of(TripSql.ENTER, TakeSql.NAMES, TakeSql.TAKE);
+  private static final Script TAKE = Script.of(PreambleSql.ENTER, ClaimSql.CLAIM);
+  private static final Script TAKE_AND_NAME =
+      Script.of(PreambleSql.ENTER, ClaimSql.NAMES, ClaimSql.CLAIM);
   private static final Script RENEW =
-      Script.of(TripSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
-  private static final Script SUCCEED = Script.of(TripSql.ENTER, SucceedSql.SUCCEED);
-  private static final Script SETTLE = Script.of(TripSql.ENTER, SettleSql.REPORTED);
+      Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
+  private static final Script SUCCEED = Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED);
+  private static final Script SETTLE = Script.of(PreambleSql.ENTER, SettleSql.REPORTED);
   private static final Script SUCCEED_AND_SETTLE =
-      Script.of(TripSql.ENTER, SucceedSql.SUCCEED, SettleSql.REPORTED);
+      Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED, SettleSql.REPORTED);
   private static final Script SETTLE_PATIENTLY =
-      Script.of(TripSql.ENTER_PATIENTLY, StoreSql.READ, SettleSql.REPORTED_PATIENTLY);
-  private static final Script KEEP = Script.of(TripSql.ENTER_PATIENTLY, LateSql.KEEP);
+      Script.of(PreambleSql.ENTER_PATIENTLY, StoreSql.READ, SettleSql.REPORTED_PATIENTLY);
+  private static final Script KEEP = Script.of(PreambleSql.ENTER_PATIENTLY, LateSql.KEEP);
 
   private static final int MOST_NAMES = 100_000;
 
@@ -79,15 +80,16 @@ public final class Leases {
    * @param places how many Works at most
    * @param mostOfALane how many of one lane at most
    */
-  public List<TakenWork> take(
-      Connection runtime, List<LaneStart> lanes, int places, int mostOfALane) throws SQLException {
+  public List<ClaimedWork> claim(
+      Connection runtime, List<PartitionCursor> lanes, int places, int mostOfALane)
+      throws SQLException {
     long[] contracts = new long[lanes.size()];
     long[] scopes = new long[lanes.size()];
     int[] ranks = new int[lanes.size()];
     double[] reached = new double[lanes.size()];
     Map<Long, ScopeId> known = new HashMap<>();
     for (int i = 0; i < contracts.length; i++) {
-      Lane lane = lanes.get(i).lane();
+      Partition lane = lanes.get(i).partition();
       contracts[i] = lane.contractKey();
       scopes[i] = lane.scopeKey();
       ranks[i] = lane.rank();
@@ -96,7 +98,7 @@ public final class Leases {
     }
     long[] unnamed = Arrays.stream(scopes).filter(key -> !known.containsKey(key)).toArray();
     Binds binds =
-        TripSql.binds(store, scopes)
+        PreambleSql.binds(store, scopes)
             .set("unnamed", unnamed)
             .set("contracts", contracts)
             .set("lane_scopes", scopes)
@@ -105,13 +107,13 @@ public final class Leases {
             .set("most_of_a_lane", mostOfALane)
             .set("places", places)
             .set("owner", owner);
-    List<TakenWork> taken = new ArrayList<>(places);
+    List<ClaimedWork> taken = new ArrayList<>(places);
     new RoundTrip()
         .add(unnamed.length == 0 ? TAKE : TAKE_AND_NAME, binds)
-        .readAgainAndAgain(
+        .queryPrepared(
             runtime,
             (wanted, rows) -> {
-              if (wanted == TakeSql.NAMES.rows()) {
+              if (wanted == ClaimSql.NAMES.rows()) {
                 name(rows, known);
               } else {
                 read(rows, lanes, known, taken);
@@ -131,9 +133,12 @@ public final class Leases {
     }
   }
 
-  /** Columns by their places in {@link TakeSql#TAKE}. */
+  /** Columns by their places in {@link ClaimSql#CLAIM}. */
   private void read(
-      ResultSet rows, List<LaneStart> lanes, Map<Long, ScopeId> known, List<TakenWork> taken)
+      ResultSet rows,
+      List<PartitionCursor> lanes,
+      Map<Long, ScopeId> known,
+      List<ClaimedWork> taken)
       throws SQLException {
     while (rows.next()) {
       long scopeKey = rows.getLong(1);
@@ -146,10 +151,10 @@ public final class Leases {
               rows.getInt(4),
               owner);
       taken.add(
-          new TakenWork(
+          new ClaimedWork(
               claim,
               lane(lanes, rows.getLong(5), scopeKey, rows.getShort(6)),
-              LaneStart.dueAt(rows.getDouble(7)),
+              PartitionCursor.dueAt(rows.getDouble(7)),
               nanos(rows.getDouble(13)),
               nanos(rows.getDouble(8)),
               rows.getBytes(9),
@@ -160,9 +165,10 @@ public final class Leases {
   }
 
   /** There are a few lanes in a take: looking through them needs no object. */
-  private static Lane lane(List<LaneStart> lanes, long contractKey, long scopeKey, short rank) {
+  private static Partition lane(
+      List<PartitionCursor> lanes, long contractKey, long scopeKey, short rank) {
     for (int i = 0; i < lanes.size(); i++) {
-      Lane lane = lanes.get(i).lane();
+      Partition lane = lanes.get(i).partition();
       if (lane.scopeKey() == scopeKey && lane.contractKey() == contractKey && lane.rank() == rank) {
         return lane;
       }
@@ -181,7 +187,7 @@ public final class Leases {
     @Nullable Lease[] leases = new Lease[claims.size()];
     new RoundTrip()
         .add(RENEW, binds(claims))
-        .readAgainAndAgain(
+        .queryPrepared(
             runtime,
             (wanted, rows) -> {
               while (rows.next()) {
@@ -194,7 +200,7 @@ public final class Leases {
 
   private Binds binds(List<Claim> claims) {
     long[] scopeKeys = longs(claims, Claim::scopeKey);
-    return TripSql.binds(store, scopeKeys)
+    return PreambleSql.binds(store, scopeKeys)
         .set("owner", owner)
         .set("scope_keys", scopeKeys)
         .set("work_ids", uuids(claims, claim -> claim.workId().value()))
@@ -205,26 +211,27 @@ public final class Leases {
    * Ends claims, with any mix of exits, in one flushed commit.
    *
    * @return parallel to the reports; null where a row was locked or the report comes late: send
-   *     that one with {@link #endAlone}
+   *     that one with {@link #finishOne}
    */
-  public List<@Nullable Next> end(Connection runtime, List<Report> reports) throws SQLException {
+  public List<@Nullable NextState> finish(Connection runtime, List<AttemptOutcome> reports)
+      throws SQLException {
     Part successes = Part.of(reports, true);
     Part others = Part.of(reports, false);
     Binds binds =
-        TripSql.binds(store, longs(reports, report -> report.claim().scopeKey()))
+        PreambleSql.binds(store, longs(reports, report -> report.claim().scopeKey()))
             .set("owner", owner);
-    @Nullable Next[] ends = new Next[reports.size()];
+    @Nullable NextState[] ends = new NextState[reports.size()];
     new RoundTrip()
         .add(script(successes, others), others.bind(successes.bindSucceeded(binds)))
-        .readAgainAndAgain(
+        .queryPrepared(
             runtime,
             (wanted, rows) -> {
               boolean isSuccess = wanted == SucceedSql.SUCCEED.rows();
               while (rows.next()) {
                 if (isSuccess) {
-                  ends[successes.places.get(rows.getInt(1) - 1)] = Next.SUCCEEDED;
+                  ends[successes.places.get(rows.getInt(1) - 1)] = NextState.SUCCEEDED;
                 } else {
-                  ends[others.places.get(rows.getInt(1) - 1)] = Next.of(rows.getString(2));
+                  ends[others.places.get(rows.getInt(1) - 1)] = NextState.of(rows.getString(2));
                 }
               }
             });
@@ -239,14 +246,14 @@ public final class Leases {
   }
 
   /** Reports that one statement takes, and where they stand among all of the batch. */
-  private record Part(List<Report> reports, List<Integer> places) {
+  private record Part(List<AttemptOutcome> reports, List<Integer> places) {
 
-    static Part of(Report report) {
+    static Part of(AttemptOutcome report) {
       return new Part(List.of(report), List.of(0));
     }
 
-    static Part of(List<Report> all, boolean succeeded) {
-      List<Report> some = new ArrayList<>(all.size());
+    static Part of(List<AttemptOutcome> all, boolean succeeded) {
+      List<AttemptOutcome> some = new ArrayList<>(all.size());
       List<Integer> places = new ArrayList<>(all.size());
       for (int i = 0; i < all.size(); i++) {
         if ((all.get(i).exit() == Exit.SUCCEEDED) == succeeded) {
@@ -262,7 +269,7 @@ public final class Leases {
           .set("succeeded_scopes", longs(reports, report -> report.claim().scopeKey()))
           .set("succeeded_works", uuids(reports, report -> report.claim().workId().value()))
           .set("succeeded_generations", ints(reports, report -> report.claim().leaseGeneration()))
-          .set("succeeded_results", bytes(reports, Report::result));
+          .set("succeeded_results", bytes(reports, AttemptOutcome::result));
     }
 
     Binds bind(Binds binds) {
@@ -271,8 +278,8 @@ public final class Leases {
           .set("work_ids", uuids(reports, report -> report.claim().workId().value()))
           .set("generations", ints(reports, report -> report.claim().leaseGeneration()))
           .set("exits", texts(reports, report -> report.exit().text()))
-          .set("codes", texts(reports, Report::code))
-          .set("results", bytes(reports, Report::result));
+          .set("codes", texts(reports, AttemptOutcome::code))
+          .set("results", bytes(reports, AttemptOutcome::result));
     }
   }
 
@@ -283,27 +290,26 @@ public final class Leases {
    * but the history, where it is kept as quarantined.
    *
    * @param patience how long to wait for each lock; then SQLSTATE 55P03
-   * @throws dev.handofffence.internal.transaction.UnusableStoreException when store or epoch are
-   *     not ours
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException when store or epoch are not ours
    */
-  public Next endAlone(Connection runtime, Report report, Duration patience) throws SQLException {
+  public NextState finishOne(Connection runtime, AttemptOutcome report, Duration patience)
+      throws SQLException {
     String lockTimeout = Math.max(1, patience.toMillis()) + "ms";
     Binds binds =
-        TripSql.binds(store, report.claim().scopeKey())
+        PreambleSql.binds(store, report.claim().scopeKey())
             .set("owner", owner)
-            .set(TripSql.LOCK_TIMEOUT, lockTimeout);
+            .set(PreambleSql.LOCK_TIMEOUT, lockTimeout);
     List<Rows> answer =
-        new RoundTrip()
-            .add(SETTLE_PATIENTLY, Part.of(report).bind(binds))
-            .sendAgainAndAgain(runtime);
+        new RoundTrip().add(SETTLE_PATIENTLY, Part.of(report).bind(binds)).executePrepared(runtime);
     StoreCheck.require(StoreSql.store(answer.get(0)), store);
     return answer.get(1).isEmpty()
         ? keep(runtime, report, binds)
-        : Next.of(answer.get(1).get(0).get(RulesSql.NEXT));
+        : NextState.of(answer.get(1).get(0).get(TransitionSql.NEXT));
   }
 
   /** In a trip of its own: a claim that is not current never is again. */
-  private Next keep(Connection runtime, Report report, Binds binds) throws SQLException {
+  private NextState keep(Connection runtime, AttemptOutcome report, Binds binds)
+      throws SQLException {
     Claim claim = report.claim();
     binds
         .set(LateSql.SCOPE_KEY, claim.scopeKey())
@@ -313,7 +319,7 @@ public final class Leases {
         .set(LateSql.CODE, Objects.requireNonNullElse(report.code(), ""));
     Rows kept = new RoundTrip().add(KEEP, binds).send(runtime, null).get(0);
     boolean wasRecorded = !kept.isEmpty() && kept.get(0).get(0, Boolean.class);
-    return wasRecorded ? Next.of(kept.get(0).get(1, String.class)) : Next.LATE;
+    return wasRecorded ? NextState.of(kept.get(0).get(1, String.class)) : NextState.LATE;
   }
 
   /** Returns the state that an exit gives its permit. */
@@ -321,7 +327,7 @@ public final class Leases {
     PermitState state =
         switch (exit) {
           case SUCCEEDED -> PermitState.applied;
-          case RETRY, NO_EFFECT, HANDED_BACK, POSTPONED, UNAVAILABLE -> PermitState.no_effect;
+          case RETRY, NO_EFFECT, CLAIM_RELEASED, POSTPONED, UNAVAILABLE -> PermitState.no_effect;
           case UNKNOWN, LOST, EXPIRED -> PermitState.unresolved;
         };
     return state.getLiteral();

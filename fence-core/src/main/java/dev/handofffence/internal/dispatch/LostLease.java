@@ -1,6 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.WorkId;
 
 /**
  * A Work that only {@link LostLeases} can bring further: its lease ended without a report, or its

@@ -4,10 +4,10 @@ import static dev.handofffence.internal.sql.ColumnArrays.ints;
 import static dev.handofffence.internal.sql.ColumnArrays.longs;
 import static dev.handofffence.internal.sql.ColumnArrays.uuids;
 
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LostLeases {
 
-  private static final Script SETTLE = Script.of(TripSql.ENTER, SettleSql.OVERDUE);
+  private static final Script SETTLE = Script.of(PreambleSql.ENTER, SettleSql.OVERDUE);
 
   private final StoreIdentity store;
 
@@ -34,22 +34,22 @@ public final class LostLeases {
    * @return parallel to the leases; null where there was nothing to do any more, or a row was
    *     locked
    */
-  public List<@Nullable Next> settle(Connection runtime, List<LostLease> leases)
+  public List<@Nullable NextState> settle(Connection runtime, List<LostLease> leases)
       throws SQLException {
     long[] scopeKeys = longs(leases, LostLease::scopeKey);
     Binds binds =
-        TripSql.binds(store, scopeKeys)
+        PreambleSql.binds(store, scopeKeys)
             .set("scope_keys", scopeKeys)
             .set("work_ids", uuids(leases, lease -> lease.workId().value()))
             .set("generations", ints(leases, LostLease::leaseGeneration));
-    @Nullable Next[] settled = new Next[leases.size()];
+    @Nullable NextState[] settled = new NextState[leases.size()];
     new RoundTrip()
         .add(SETTLE, binds)
-        .readAgainAndAgain(
+        .queryPrepared(
             runtime,
             (wanted, rows) -> {
               while (rows.next()) {
-                settled[rows.getInt(1) - 1] = Next.of(rows.getString(2));
+                settled[rows.getInt(1) - 1] = NextState.of(rows.getString(2));
               }
             });
     return Arrays.asList(settled);

@@ -80,7 +80,7 @@ final class RenewSql {
                 DISPATCH.LEASE_EXPIRES_AT,
                 least(
                     Times.plus(NOW, CONTRACT.LEASE_DURATION),
-                    Times.plus(DISPATCH.LEASED_AT, CONTRACT.LEASE_MAX_LIFETIME),
+                    Times.plus(DISPATCH.LEASED_AT, CONTRACT.ATTEMPT_TIMEOUT),
                     DISPATCH.DEADLINE_AT))
             .from(held, CONTRACT)
             .where(isScope(DISPATCH.SCOPE_KEY, column("held", DISPATCH.SCOPE_KEY)))

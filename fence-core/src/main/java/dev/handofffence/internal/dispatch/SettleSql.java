@@ -3,10 +3,10 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.internal.dispatch.RulesSql.done;
+import static dev.handofffence.internal.dispatch.TransitionSql.done;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
-import static dev.handofffence.internal.sql.Columns.step;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
@@ -72,7 +72,7 @@ final class SettleSql {
   private static final Condition IS_OVERDUE =
       IS_LEASED
           .and(ROW.LEASE_EXPIRES_AT.le(CLOCK))
-          .or(IS_READY.and(least(ROW.DEADLINE_AT, ROW.LAST_START_AT).le(CLOCK)));
+          .or(IS_READY.and(least(ROW.DEADLINE_AT, ROW.START_DEADLINE_AT).le(CLOCK)));
 
   /** Reports of the owner; passes over locked rows. Returns number and next. */
   static final Statement REPORTED = settle(REPORTS, reported(), IS_THE_OWNERS, true);
@@ -90,29 +90,31 @@ final class SettleSql {
     List<CommonTableExpression<?>> steps = new ArrayList<>();
     steps.add(works(given, skipsLocked));
     steps.add(held(exit, mayBeSettled, skipsLocked));
-    steps.addAll(RulesSql.steps());
+    steps.addAll(TransitionSql.ctes());
     steps.add(settlePermits());
     return Statement.ofRows(
-        with(steps).select(done(RulesSql.NUMBER), done(RulesSql.NEXT)).from(step(RulesSql.DONE)));
+        with(steps)
+            .select(done(TransitionSql.NUMBER), done(TransitionSql.NEXT))
+            .from(cte(TransitionSql.DONE)));
   }
 
   private static List<Field<?>> reported() {
     return List.of(
-        works(EXITS).as(RulesSql.EXIT),
-        works(CODES).as(RulesSql.CODE),
-        works(RESULTS).as(RulesSql.RESULT));
+        works(EXITS).as(TransitionSql.EXIT),
+        works(CODES).as(TransitionSql.CODE),
+        works(RESULTS).as(TransitionSql.RESULT));
   }
 
   private static List<Field<?>> overdue() {
     return List.of(
-        when(IS_READY, inline(RulesSql.text(Exit.EXPIRED)))
-            .otherwise(inline(RulesSql.text(Exit.LOST)))
-            .as(RulesSql.EXIT),
+        when(IS_READY, inline(TransitionSql.text(Exit.EXPIRED)))
+            .otherwise(inline(TransitionSql.text(Exit.LOST)))
+            .as(TransitionSql.EXIT),
         when(IS_LEASED, inline("lease_expired"))
             .when(ROW.DEADLINE_AT.le(CLOCK), inline("deadline_passed"))
             .otherwise(inline("max_age_passed"))
-            .as(RulesSql.CODE),
-        inline(null, PERMIT.RESULT).as(RulesSql.RESULT));
+            .as(TransitionSql.CODE),
+        inline(null, PERMIT.RESULT).as(TransitionSql.RESULT));
   }
 
   private static CommonTableExpression<?> works(GivenRows given, boolean skipsLocked) {
@@ -124,7 +126,7 @@ final class SettleSql {
             .asTable("given");
     Select<?> work =
         locked(
-            select(w.ACCEPTED_AT)
+            select(w.ENQUEUED_AT)
                 .from(w)
                 .where(w.SCOPE_KEY.eq(given.column(SCOPE_KEYS)))
                 .and(w.WORK_ID.eq(given.column(WORK_IDS)))
@@ -132,7 +134,7 @@ final class SettleSql {
             skipsLocked);
     return name("works")
         .asMaterialized(
-            select(ordered.asterisk(), column("w", WORK.ACCEPTED_AT))
+            select(ordered.asterisk(), column("w", WORK.ENQUEUED_AT))
                 .from(ordered, lateral(work.asTable("w"))));
   }
 
@@ -140,7 +142,7 @@ final class SettleSql {
       List<Field<?>> exit, Condition mayBeSettled, boolean skipsLocked) {
     Select<?> row =
         locked(
-            select(RulesSql.ofDispatch("r"))
+            select(TransitionSql.ofDispatch("r"))
                 .from(ROW)
                 .where(ROW.SCOPE_KEY.eq(works(SCOPE_KEYS)))
                 .and(ROW.WORK_ID.eq(works(WORK_IDS)))
@@ -150,29 +152,29 @@ final class SettleSql {
                 .and("({0}) is true", mayBeSettled)
                 .forUpdate(),
             skipsLocked);
-    return name(RulesSql.HELD)
+    return name(TransitionSql.HELD)
         .asMaterialized(
-            select(RulesSql.ofDispatch("r"))
+            select(TransitionSql.ofDispatch("r"))
                 .select(exit)
                 .select(
-                    column("works", RulesSql.NUMBER),
-                    column("works", WORK.ACCEPTED_AT),
-                    SessionSettings.clock().as(RulesSql.NOW),
-                    inline(false).as(RulesSql.DISABLED))
-                .from(step("works"), lateral(row.asTable("r")))
-                .where(field(select(count()).from(step("works"))).gt(inline(0))));
+                    column("works", TransitionSql.NUMBER),
+                    column("works", WORK.ENQUEUED_AT),
+                    SessionSettings.clock().as(TransitionSql.NOW),
+                    inline(false).as(TransitionSql.DISABLED))
+                .from(cte("works"), lateral(row.asTable("r")))
+                .where(field(select(count()).from(cte("works"))).gt(inline(0))));
   }
 
   private static CommonTableExpression<?> settlePermits() {
     return name("settled")
         .as(
             update(PERMIT)
-                .set(PERMIT.STATE, RulesSql.settled())
-                .set(PERMIT.SETTLED_AT, done(RulesSql.NOW))
-                .set(PERMIT.CODE, done(RulesSql.CODE))
-                .set(PERMIT.RESULT, done(RulesSql.RESULT))
-                .from(step(RulesSql.DONE))
-                .where(condition(done(RulesSql.IS_PERMITTED)))
+                .set(PERMIT.STATE, TransitionSql.settled())
+                .set(PERMIT.SETTLED_AT, done(TransitionSql.NOW))
+                .set(PERMIT.CODE, done(TransitionSql.CODE))
+                .set(PERMIT.RESULT, done(TransitionSql.RESULT))
+                .from(cte(TransitionSql.DONE))
+                .where(condition(done(TransitionSql.IS_PERMITTED)))
                 .and(isScope(PERMIT.SCOPE_KEY, done(DISPATCH.SCOPE_KEY)))
                 .and(PERMIT.WORK_ID.eq(done(DISPATCH.WORK_ID)))
                 .and(PERMIT.LEASE_GENERATION.eq(done(DISPATCH.LEASE_GENERATION)))

@@ -3,8 +3,8 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
-import static dev.handofffence.internal.sql.Columns.step;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -34,7 +34,7 @@ import org.jooq.impl.SQLDataType;
  * permit tells the rest. Neither locks nor writes the Work.
  *
  * <p>It passes over locked rows, such as that of a handoff which is still open, and over what
- * {@link RulesSql} must judge: a success after the deadline.
+ * {@link TransitionSql} must judge: a success after the deadline.
  */
 final class SucceedSql {
 
@@ -54,7 +54,7 @@ final class SucceedSql {
 
   /** Returns the numbers of the claims that were ended. */
   static final Statement SUCCEED =
-      Statement.ofRows(with(end(), settle()).select(column("ended", NUMBER)).from(step("ended")));
+      Statement.ofRows(with(end(), settle()).select(column("ended", NUMBER)).from(cte("ended")));
 
   private SucceedSql() {}
 
@@ -106,7 +106,7 @@ final class SucceedSql {
                 .set(PERMIT.STATE, inline(PermitState.applied))
                 .set(PERMIT.SETTLED_AT, SessionSettings.clock())
                 .set(PERMIT.RESULT, column("ended", RESULT))
-                .from(step("ended"))
+                .from(cte("ended"))
                 .where(isScope(PERMIT.SCOPE_KEY, column("ended", DISPATCH.SCOPE_KEY)))
                 .and(PERMIT.WORK_ID.eq(column("ended", DISPATCH.WORK_ID)))
                 .and(PERMIT.LEASE_GENERATION.eq(column("ended", DISPATCH.LEASE_GENERATION)))

@@ -8,11 +8,11 @@ import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkExit;
+import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.transaction.OwnTransactions;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -56,7 +56,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   public record Attempt(
       UUID workId,
       Invocation invocation,
-      Transactions transactions,
+      TransactionRunner transactions,
       CancellationToken cancellation,
       CancellationToken timeout,
       BooleanSupplier lease,
@@ -74,7 +74,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   }
 
   /** Returns a handoff whose step says yes or no. */
-  public static <R> GuardedSend<Void, R> of(Attempt attempt, WorkContext.Step step) {
+  public static <R> GuardedSend<Void, R> of(Attempt attempt, WorkContext.Callback step) {
     return new GuardedSend<>(
         attempt, tx -> step.authorizeAndRecord(tx) ? new Answer<>(true, null) : Answer.no());
   }
@@ -175,10 +175,10 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       }
       attempt.invocation.fence().requireCommitted(result); // the connection is back in its pool
       return isStopped()
-          ? Decision.again("cancelled")
+          ? Decision.again("canceled")
           : new Decision<>("prepared", said.answer.read, null);
     } catch (CancellationException e) {
-      return Decision.again("cancelled");
+      return Decision.again("canceled");
     } catch (Throwable e) { // also an Error: nothing was sent
       LOG.warn(
           "Work {}: its handoff failed, and nothing was sent: {}",
@@ -203,7 +203,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     return attempt.transactions instanceof OwnTransactions own
         ? own.inUntouched(
             tx -> fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation))
-        : attempt.transactions.inNew(
+        : attempt.transactions.inNewTransaction(
             tx -> fence.executeIn(TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation));
   }
 
@@ -219,7 +219,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
             });
     try {
       if (isStopped()) { // since the commit: the process was frozen, or a listener took its time
-        return WorkExit.retryBeforeEffect("cancelled");
+        return WorkExit.retryBeforeEffect("canceled");
       }
       return WorkExit.succeeded(send.send(attempt.workId, read));
     } catch (Exception e) {

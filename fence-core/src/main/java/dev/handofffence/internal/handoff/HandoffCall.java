@@ -5,7 +5,7 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.store.TransactionId;
 import java.sql.SQLException;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffResult;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.store.TransactionId;
 
 /**
  * A decision with the transaction that has to commit for it to count.

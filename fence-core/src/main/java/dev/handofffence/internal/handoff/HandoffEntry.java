@@ -2,8 +2,8 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.store.StoreCheck;
-import dev.handofffence.internal.transaction.CallersTransaction;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.Set;
@@ -65,7 +65,7 @@ final class HandoffEntry {
                   c ->
                       StoreCheck.problem(
                           HandoffExitSql.withdrawAndReadStore(c), call.invocation().store()));
-      return OperationResult.failure(ofStore.orElse(Problem.SCOPE_ABSENT));
+      return OperationResult.failure(ofStore.orElse(Problem.SCOPE_NOT_FOUND));
     }
     RowRefusal ofRows = facts.refusal();
     if (ofRows == null) {

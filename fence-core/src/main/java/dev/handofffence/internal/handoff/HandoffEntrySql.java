@@ -13,12 +13,12 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
 import java.util.List;
@@ -109,7 +109,7 @@ final class HandoffEntrySql {
     return facts(
         new RoundTrip()
             .add(entry, HandoffTimeoutsSql.bind(binds, call.invocation().settings().timeouts()))
-            .sendAgainAndAgain(call.transaction().session(), call.guard()));
+            .executePrepared(call.transaction().session(), call.guard()));
   }
 
   /** Returns the setting that shows the rows of the claim's scope. */

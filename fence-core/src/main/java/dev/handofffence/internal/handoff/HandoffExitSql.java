@@ -208,7 +208,7 @@ final class HandoffExitSql {
   static List<Rows> check(SqlSession session, Binds binds, boolean keep) throws SQLException {
     return new RoundTrip()
         .add(keep ? CHECK_AND_KEEP : CHECK_AND_UNDO, binds)
-        .sendAgainAndAgain(session, null);
+        .executePrepared(session, null);
   }
 
   /**
@@ -217,7 +217,7 @@ final class HandoffExitSql {
    */
   static void checkAndCommit(SqlSession session, Binds binds, StatementGuard guard)
       throws SQLException {
-    new RoundTrip().add(CHECK_AND_COMMIT, binds).sendAgainAndAgain(session, guard);
+    new RoundTrip().add(CHECK_AND_COMMIT, binds).executePrepared(session, guard);
   }
 
   /** Goes back to before a failed check, and returns the session as the callback left it. */
@@ -270,7 +270,7 @@ final class HandoffExitSql {
     Row seen = send(session, LOOK_FOR_ROWS_AND_WITHDRAW, HandoffRowsSql.keys(claim)).get(0).get(0);
     return seen.get(
         switch (absent) {
-          case WORK_ABSENT -> SEES_WORK;
+          case WORK_NOT_FOUND -> SEES_WORK;
           case DISPATCH_ABSENT -> SEES_DISPATCH;
           default -> SEES_PERMIT;
         });

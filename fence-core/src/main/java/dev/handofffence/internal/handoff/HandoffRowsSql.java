@@ -85,9 +85,10 @@ final class HandoffRowsSql {
   /** The first that applies; null when all facts hold. Computed when every lock is there. */
   static final Field<String> REFUSAL =
       when(column(SCOPE_ROW, SCOPE.DISABLED_AT).isNotNull(), refuse(RowRefusal.SCOPE_DISABLED))
-          .when(column(WORK_ROW, WORK.WORK_ID).isNull(), refuse(RowRefusal.WORK_ABSENT))
+          .when(column(WORK_ROW, WORK.WORK_ID).isNull(), refuse(RowRefusal.WORK_NOT_FOUND))
           .when(
-              column(WORK_ROW, WORK.ENDED).isNotNull(), refuse(RowRefusal.WORK_FAILED_OR_CANCELED))
+              column(WORK_ROW, WORK.FINAL_STATE).isNotNull(),
+              refuse(RowRefusal.WORK_FAILED_OR_CANCELED))
           .when(DISPATCH_IS_OURS.isNull(), refuse(RowRefusal.DISPATCH_ABSENT))
           .when(DISPATCH_IS_OURS.eq(inline(false)), refuse(RowRefusal.CLAIM_LOST))
           .when(column(PERMIT_ROW, PERMIT.STATE).isNull(), refuse(RowRefusal.PERMIT_ABSENT))
@@ -142,7 +143,7 @@ final class HandoffRowsSql {
 
   /** Not FOR UPDATE, so that foreign-key checks of the application do not wait for a handoff. */
   private static Table<? extends Record> work() {
-    return select(WORK.WORK_ID, WORK.ENDED)
+    return select(WORK.WORK_ID, WORK.FINAL_STATE)
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
         .and(WORK.WORK_ID.eq(when(column(SCOPE_ROW, SCOPE.DISABLED_AT).isNull(), WORK_ID)))
@@ -152,7 +153,8 @@ final class HandoffRowsSql {
 
   /** FOR KEY SHARE, so that the worker goes on renewing the lease while the handoff is open. */
   private static Table<? extends Record> dispatch() {
-    Field<UUID> key = when(column(WORK_ROW, WORK.ENDED).isNull(), column(WORK_ROW, WORK.WORK_ID));
+    Field<UUID> key =
+        when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
     return select(
             IS_OURS, DISPATCH.CANCEL_REQUESTED_AT, DISPATCH.LEASE_EXPIRES_AT, DISPATCH.DEADLINE_AT)
         .from(DISPATCH)

@@ -4,7 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;

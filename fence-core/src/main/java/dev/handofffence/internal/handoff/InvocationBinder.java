@@ -1,7 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;
 
@@ -14,7 +14,7 @@ import java.util.Objects;
 public final class InvocationBinder {
 
   /** By its name, because the pump depends on this package and not the other way round. */
-  private static final String PUMP = "dev.handofffence.internal.worker.Invoker";
+  private static final String INVOKER = "dev.handofffence.internal.worker.Invoker";
 
   private final StoreIdentity store;
   private final FenceSettings settings;
@@ -47,7 +47,7 @@ public final class InvocationBinder {
   private static boolean isOfThePump(Lookup lookup) {
     Class<?> owner = lookup.lookupClass();
     return lookup.hasFullPrivilegeAccess()
-        && owner.getName().equals(PUMP)
+        && owner.getName().equals(INVOKER)
         && owner.getClassLoader() == InvocationBinder.class.getClassLoader();
   }
 

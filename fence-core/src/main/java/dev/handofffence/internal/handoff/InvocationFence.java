@@ -10,7 +10,7 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.StatementGuard;
-import dev.handofffence.internal.thread.CancelCourier;
+import dev.handofffence.internal.thread.QueryCanceler;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -126,7 +126,7 @@ final class InvocationFence implements HandoffFence {
                   ? TransactionOwner.CALLER
                   : owner,
               token,
-              new StatementGuard(CancelCourier.INSTANCE),
+              new StatementGuard(QueryCanceler.INSTANCE),
               new Restoration(transaction.session()),
               callCount,
               Long.toHexString(ThreadLocalRandom.current().nextLong()));

@@ -5,7 +5,7 @@ import dev.handofffence.Problem;
 /** Refusals by the locked rows of a handoff, in the order of protocol section 6. */
 enum RowRefusal {
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
-  WORK_ABSENT(Problem.WORK_ABSENT),
+  WORK_NOT_FOUND(Problem.WORK_NOT_FOUND),
   WORK_FAILED_OR_CANCELED(Problem.WORK_TERMINAL),
   /** The dispatch row exists until the Work has ended: it has succeeded. */
   DISPATCH_ABSENT(Problem.WORK_TERMINAL),
@@ -28,6 +28,6 @@ enum RowRefusal {
 
   /** Whether a row was not there to be locked. */
   boolean isOfAnAbsentRow() {
-    return this == WORK_ABSENT || this == DISPATCH_ABSENT || this == PERMIT_ABSENT;
+    return this == WORK_NOT_FOUND || this == DISPATCH_ABSENT || this == PERMIT_ABSENT;
   }
 }

@@ -4,11 +4,11 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.internal.handoff.TransactionOutcomeSql.Answer;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.store.StoreCheck;
-import dev.handofffence.internal.transaction.AutocommitConnection;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -84,7 +84,7 @@ public final class StoreTransactionOutcomes implements TransactionOutcomes {
     // After a crash another transaction may have got the id. It has not locked the permit.
     return answer.lastLocker() == transaction.lastLocker()
         ? outcome(answer.handoffStatus()) // the caller may have rolled back to a savepoint
-        : TransactionOutcome.NO_LONGER_KNOWN;
+        : TransactionOutcome.UNKNOWN;
   }
 
   private static TransactionOutcome outcome(@Nullable String status) {
@@ -92,7 +92,7 @@ public final class StoreTransactionOutcomes implements TransactionOutcomes {
       case "committed" -> TransactionOutcome.COMMITTED;
       case "aborted" -> TransactionOutcome.ABORTED;
       case "in progress" -> TransactionOutcome.IN_PROGRESS;
-      default -> TransactionOutcome.NO_LONGER_KNOWN;
+      default -> TransactionOutcome.UNKNOWN;
     };
   }
 }

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.transaction.CallersTransaction;
+import dev.handofffence.internal.jdbc.CallersTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.postgresql.PGConnection;

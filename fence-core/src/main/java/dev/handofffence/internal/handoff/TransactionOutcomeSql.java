@@ -8,8 +8,6 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.TransactionId;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -17,7 +15,9 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

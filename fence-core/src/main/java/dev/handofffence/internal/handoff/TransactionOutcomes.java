@@ -2,7 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.TransactionOutcome;
-import dev.handofffence.internal.identity.TransactionId;
+import dev.handofffence.internal.store.TransactionId;
 
 /**
  * Asks the store what became of a transaction, on a fresh connection to its primary (protocol

@@ -1,15 +1,15 @@
 package dev.handofffence.internal.operator;
 
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SqlFailure;
-import dev.handofffence.internal.transaction.CallersTransaction;
-import dev.handofffence.operator.Decided;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.CommandResult;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -40,12 +40,12 @@ public final class Cancellation {
    *
    * @throws dev.handofffence.FenceException DUR118 when the Work stays locked
    */
-  public Decided cancel(ScopeId scope, WorkId work) {
+  public CommandResult cancel(ScopeId scope, WorkId work) {
     return decisions(scope, work).carryOut(runtime);
   }
 
   /** Does the same in the caller's transaction. */
-  public Decided cancel(Connection transaction, ScopeId scope, WorkId work) {
+  public CommandResult cancel(Connection transaction, ScopeId scope, WorkId work) {
     CallersTransaction.require(transaction);
     return Refusable.run(
         () -> {
@@ -60,16 +60,16 @@ public final class Cancellation {
         });
   }
 
-  private Decisions decisions(ScopeId scope, WorkId work) {
+  private CommandBatch decisions(ScopeId scope, WorkId work) {
     WhoAndWhy decision =
         WhoAndWhy.because("cancelled by the application")
-            .by("application")
-            .id(UUID.randomUUID().toString());
-    return new Decisions(
+            .actor("application")
+            .commandId(UUID.randomUUID().toString());
+    return new CommandBatch(
         store, Proposal.cancel(), decision, scope, Map.of(work.value(), OptionalLong.empty()));
   }
 
-  private static Tally inSavepoint(Connection transaction, Decisions decisions)
+  private static Tally inSavepoint(Connection transaction, CommandBatch decisions)
       throws SQLException {
     Row caller =
         new RoundTrip()

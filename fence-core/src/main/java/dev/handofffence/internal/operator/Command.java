@@ -1,8 +1,8 @@
 package dev.handofffence.internal.operator;
 
-import dev.handofffence.internal.identity.CanonicalDigest;
-import dev.handofffence.internal.identity.ScopeId;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.internal.store.ScopeId;
 import java.security.MessageDigest;
 import java.util.Collection;
 import java.util.UUID;
@@ -55,7 +55,7 @@ final class Command {
 
   /** Binds the command as one about these Works. */
   Binds binds(Collection<UUID> works) {
-    return TripSql.scope(scope)
+    return CommandPreambleSql.scope(scope)
         .set("fingerprint", fingerprint)
         .set("kind", kind.text())
         .set("actor", decision.actor())

@@ -5,7 +5,7 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.step;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.inline;
@@ -20,7 +20,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.wake.WakeSql;
+import dev.handofffence.internal.store.WakeSql;
 import java.time.Instant;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
@@ -55,15 +55,15 @@ final class CommandSql {
                       SessionSettings.setLocally("lock_timeout", inline(PATIENCE)),
                       StoreSql.flushesCommit(true),
                       StoreSql.EPOCH_LOCK,
-                      TripSql.SHOW_SCOPE)
+                      CommandPreambleSql.SHOW_SCOPE)
                   .select(StoreSql.plansByKeys())));
 
   /** The same in the caller's transaction, whose settings are the caller's. */
   static final Script BEGIN_CALLERS =
-      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, TripSql.SHOW_SCOPE)));
+      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, CommandPreambleSql.SHOW_SCOPE)));
 
   /** Begins a trip that only judges. */
-  static final Script SHOW = Script.of(TripSql.SHOW);
+  static final Script SHOW = Script.of(CommandPreambleSql.SHOW);
 
   /** Says whether a text is JSON. */
   static final Script IS_JSON =
@@ -78,7 +78,7 @@ final class CommandSql {
 
   /** Keeps the scope from being disabled meanwhile. */
   static final Script LOCK_SCOPE =
-      Script.of(Statement.of(select(SessionSettings.lockShared(TripSql.SCOPE_KEY))));
+      Script.of(Statement.of(select(SessionSettings.lockShared(CommandPreambleSql.SCOPE_KEY))));
 
   /** Reads the store, what was performed under the ids of the command, and the scope. */
   static final Script READ =
@@ -90,10 +90,12 @@ final class CommandSql {
                       OPERATOR_COMMAND.FINGERPRINT,
                       OPERATOR_COMMAND.AFFECTED)
                   .from(OPERATOR_COMMAND)
-                  .where(OPERATOR_COMMAND.SCOPE_KEY.eq(TripSql.SCOPE_KEY))
+                  .where(OPERATOR_COMMAND.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
                   .and(OPERATOR_COMMAND.COMMAND_ID.eq(any(COMMAND_IDS)))),
           Statement.ofRows(
-              select(SCOPE.DISABLED_AT).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(TripSql.SCOPE_KEY))));
+              select(SCOPE.DISABLED_AT)
+                  .from(SCOPE)
+                  .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))));
 
   /** Remembers a command, with one row for each Work. */
   static final Script RECORD =
@@ -111,11 +113,11 @@ final class CommandSql {
                       OPERATOR_COMMAND.AFFECTED)
                   .select(
                       select(
-                              TripSql.SCOPE_KEY,
+                              CommandPreambleSql.SCOPE_KEY,
                               EACH.column(COMMAND_IDS),
                               FINGERPRINT,
                               KIND,
-                              nullif(EACH.column(WORK_IDS), inline(TripSql.NO_WORK)),
+                              nullif(EACH.column(WORK_IDS), inline(CommandPreambleSql.NO_WORK)),
                               ACTOR,
                               REASON,
                               param("affected", SQLDataType.BIGINT))
@@ -157,14 +159,14 @@ final class CommandSql {
                 .select(
                     select(
                             at,
-                            TripSql.SCOPE_KEY,
+                            CommandPreambleSql.SCOPE_KEY,
                             column(decided, DISPATCH.LEASE_GENERATION),
                             column(decided, DISPATCH.WORK_ID),
                             KIND,
                             code,
                             ACTOR,
                             REASON)
-                        .from(step(decided)))
+                        .from(cte(decided)))
                 .returning(WORK_EVENT.WORK_ID));
   }
 

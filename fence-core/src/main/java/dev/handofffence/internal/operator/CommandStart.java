@@ -4,10 +4,10 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
 import java.util.Map;

@@ -61,7 +61,7 @@ final class CountSql {
 
   private static Select<Record4<Long, String, String, Instant>> unended() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition isOld = DISPATCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH);
+    Condition isOld = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
     Field<String> lastCode =
         field(
             select(PERMIT.CODE)
@@ -86,10 +86,11 @@ final class CountSql {
   }
 
   private static Select<Record4<Long, String, String, Instant>> withoutEffect() {
-    return select(WORK.CONTRACT_KEY, WORK.ENDED.cast(SQLDataType.CLOB), WORK.CODE, WORK.ENDED_AT)
+    return select(
+            WORK.CONTRACT_KEY, WORK.FINAL_STATE.cast(SQLDataType.CLOB), WORK.CODE, WORK.FINISHED_AT)
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(SearchSql.GIVEN))
-        .and(WORK.ENDED.isNotNull())
+        .and(WORK.FINAL_STATE.isNotNull())
         .and(WORK.PAYLOAD.isNotNull());
   }
 

@@ -8,11 +8,11 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.dispatch.RulesSql.done;
+import static dev.handofffence.internal.dispatch.TransitionSql.done;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
-import static dev.handofffence.internal.sql.Columns.step;
-import static dev.handofffence.internal.sql.Existence.notExists;
+import static dev.handofffence.internal.sql.JooqCompat.notExists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
@@ -35,7 +35,7 @@ import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.generated.tables.Permit;
 import dev.handofffence.internal.dispatch.Decision;
-import dev.handofffence.internal.dispatch.RulesSql;
+import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -78,13 +78,15 @@ final class DecisionSql {
   private static final Field<Instant> NOW = SessionSettings.clock();
 
   private static final Field<Boolean> IS_OF_OLD_EPOCH =
-      isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH));
+      isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
   private static final Field<Boolean> DEADLINE_HAS_PASSED =
       isTrue("deadline_passed", WORK_STATE.DEADLINE_AT.le(NOW));
   private static final Field<Boolean> LAST_START_HAS_PASSED =
       isTrue(
           "last_start_passed",
-          coalesce(WORK_STATE.LAST_START_AT, Times.plus(WORK_STATE.ACCEPTED_AT, CONTRACT.MAX_AGE))
+          coalesce(
+                  WORK_STATE.START_DEADLINE_AT,
+                  Times.plus(WORK_STATE.ENQUEUED_AT, CONTRACT.MAX_AGE))
               .le(NOW));
 
   /** Locks the Works and then their rows of dispatch, both in order. */
@@ -107,8 +109,8 @@ final class DecisionSql {
   static final Script REVIVE = Script.of(revive(), tellEnds(), reopen());
 
   /**
-   * Decides by the rules. Returns {@link RulesSql#NEXT} of each Work: its state, or the reason of
-   * its suspension.
+   * Decides by the rules. Returns {@link TransitionSql#NEXT} of each Work: its state, or the reason
+   * of its suspension.
    */
   static final Script DECIDE = Script.of(decide());
 
@@ -155,11 +157,11 @@ final class DecisionSql {
                 DISPATCH.ATTEMPT,
                 DISPATCH.DUE_AT,
                 DISPATCH.DEADLINE_AT,
-                DISPATCH.LAST_START_AT,
+                DISPATCH.START_DEADLINE_AT,
                 DISPATCH.STATE,
                 DISPATCH.REASON,
-                DISPATCH.NOTIFY_END,
-                DISPATCH.IN_DOUBT)
+                DISPATCH.NOTIFY_ON_COMPLETION,
+                DISPATCH.AMBIGUOUS)
             .select(
                 select(
                         WORK.SCOPE_KEY,
@@ -171,21 +173,21 @@ final class DecisionSql {
                         coalesce(attempt, inline(0)),
                         NOW,
                         WORK.DEADLINE_AT,
-                        Times.plus(WORK.ACCEPTED_AT, CONTRACT.MAX_AGE),
+                        Times.plus(WORK.ENQUEUED_AT, CONTRACT.MAX_AGE),
                         inline(DispatchState.suspended),
                         inline(SuspendReason.ambiguous_outcome),
-                        CONTRACT.NOTIFY_END,
+                        CONTRACT.NOTIFY_ON_COMPLETION,
                         // Since then a restored store may have forgotten that it ran again. The
                         // restored server's clock may be behind that of the old one.
                         field(
-                            WORK.ENDED_AT
+                            WORK.FINISHED_AT
                                 .lt(EPOCH.ACTIVATED_AT)
                                 .or(coalesce(epoch, EPOCH.EPOCH_NO).lt(EPOCH.EPOCH_NO))))
                     .from(WORK)
                     .join(CONTRACT)
                     .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
                     .join(EPOCH)
-                    .on(EPOCH.EPOCH_NO.eq(TripSql.ACTIVE_EPOCH))
+                    .on(EPOCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
                     .crossJoin(lateral(last))
                     .where(isTheirs(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }
@@ -203,11 +205,11 @@ final class DecisionSql {
                 WORK_EVENT.CODE)
             .select(
                 select(
-                        WORK.ENDED_AT,
+                        WORK.FINISHED_AT,
                         WORK.SCOPE_KEY,
                         DISPATCH.LEASE_GENERATION.minus(inline(1)),
                         WORK.WORK_ID,
-                        WORK.ENDED.cast(SQLDataType.CLOB),
+                        WORK.FINAL_STATE.cast(SQLDataType.CLOB),
                         WORK.CODE)
                     .from(WORK)
                     .join(DISPATCH)
@@ -219,8 +221,8 @@ final class DecisionSql {
   private static Statement reopen() {
     return Statement.of(
         update(WORK)
-            .set(WORK.ENDED, inline(null, WORK.ENDED))
-            .set(WORK.ENDED_AT, inline(null, WORK.ENDED_AT))
+            .set(WORK.FINAL_STATE, inline(null, WORK.FINAL_STATE))
+            .set(WORK.FINISHED_AT, inline(null, WORK.FINISHED_AT))
             .set(WORK.DEADLINE_AT, inline(null, WORK.DEADLINE_AT))
             .set(WORK.REVISION, inline(null, WORK.REVISION))
             .set(WORK.CODE, inline(null, WORK.CODE))
@@ -230,34 +232,35 @@ final class DecisionSql {
   private static Statement decide() {
     List<CommonTableExpression<?>> steps = new ArrayList<>();
     steps.add(held());
-    steps.addAll(RulesSql.steps());
-    steps.addAll(List.of(settlePermits(), permitByEvidence(), tell(RulesSql.DONE)));
-    return Statement.ofRows(with(steps).select(done(RulesSql.NEXT)).from(step(RulesSql.DONE)));
+    steps.addAll(TransitionSql.ctes());
+    steps.addAll(List.of(settlePermits(), permitByEvidence(), tell(TransitionSql.DONE)));
+    return Statement.ofRows(
+        with(steps).select(done(TransitionSql.NEXT)).from(cte(TransitionSql.DONE)));
   }
 
   /** The rows as the rules see them: of the active epoch from now on. */
   private static CommonTableExpression<?> held() {
     Map<String, Field<?>> replaced =
         Map.of(
-            DISPATCH.EPOCH_NO.getName(), TripSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
-            DISPATCH.IN_DOUBT.getName(), field(isInDoubt()).as(DISPATCH.IN_DOUBT),
+            DISPATCH.EPOCH_NO.getName(), CommandPreambleSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
+            DISPATCH.AMBIGUOUS.getName(), field(isInDoubt()).as(DISPATCH.AMBIGUOUS),
             DISPATCH.CANCEL_REQUESTED_AT.getName(),
                 cancelRequestedAt().as(DISPATCH.CANCEL_REQUESTED_AT));
     List<Field<?>> row =
-        RulesSql.ofDispatch(DISPATCH.getName()).stream()
+        TransitionSql.ofDispatch(DISPATCH.getName()).stream()
             .<Field<?>>map(column -> replaced.getOrDefault(column.getName(), column))
             .toList();
-    return name(RulesSql.HELD)
+    return name(TransitionSql.HELD)
         .asMaterialized(
             select(row)
                 .select(
-                    DECISION.as(RulesSql.EXIT),
-                    CommandSql.KIND.cast(SQLDataType.CLOB).as(RulesSql.CODE),
-                    RESULT.as(RulesSql.RESULT),
-                    inline(0L).as(RulesSql.NUMBER),
-                    WORK.ACCEPTED_AT,
-                    NOW.as(RulesSql.NOW),
-                    field(SCOPE.DISABLED_AT.isNotNull()).as(RulesSql.DISABLED))
+                    DECISION.as(TransitionSql.EXIT),
+                    CommandSql.KIND.cast(SQLDataType.CLOB).as(TransitionSql.CODE),
+                    RESULT.as(TransitionSql.RESULT),
+                    inline(0L).as(TransitionSql.NUMBER),
+                    WORK.ENQUEUED_AT,
+                    NOW.as(TransitionSql.NOW),
+                    field(SCOPE.DISABLED_AT.isNotNull()).as(TransitionSql.DISABLED))
                 .from(DISPATCH)
                 .join(WORK)
                 .on(WORK.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
@@ -268,13 +271,13 @@ final class DecisionSql {
   }
 
   private static Condition isInDoubt() {
-    return condition(DISPATCH.IN_DOUBT)
-        .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH)));
+    return condition(DISPATCH.AMBIGUOUS)
+        .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)));
   }
 
   private static Field<Instant> cancelRequestedAt() {
     return when(
-            DECISION.eq(inline(RulesSql.text(Decision.CANCELED))),
+            DECISION.eq(inline(TransitionSql.text(Decision.CANCELED))),
             coalesce(DISPATCH.CANCEL_REQUESTED_AT, NOW))
         .otherwise(DISPATCH.CANCEL_REQUESTED_AT);
   }
@@ -284,7 +287,8 @@ final class DecisionSql {
    * what became of the others stays unknown.
    */
   private static CommonTableExpression<?> settlePermits() {
-    Condition isRefuted = done(RulesSql.EXIT).eq(inline(RulesSql.text(Decision.NOT_APPLIED)));
+    Condition isRefuted =
+        done(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.NOT_APPLIED)));
     Permit other = PERMIT.as("other");
     Field<Integer> last =
         field(
@@ -300,10 +304,10 @@ final class DecisionSql {
                     PERMIT.STATE,
                     when(isRefuted, inline(PermitState.no_effect))
                         .otherwise(inline(PermitState.applied)))
-                .set(PERMIT.SETTLED_AT, done(RulesSql.NOW))
-                .set(PERMIT.CODE, done(RulesSql.CODE))
-                .set(PERMIT.RESULT, done(RulesSql.RESULT))
-                .from(step(RulesSql.DONE))
+                .set(PERMIT.SETTLED_AT, done(TransitionSql.NOW))
+                .set(PERMIT.CODE, done(TransitionSql.CODE))
+                .set(PERMIT.RESULT, done(TransitionSql.RESULT))
+                .from(cte(TransitionSql.DONE))
                 .where(isScope(PERMIT.SCOPE_KEY, done(DISPATCH.SCOPE_KEY)))
                 .and(PERMIT.WORK_ID.eq(done(DISPATCH.WORK_ID)))
                 .and(PERMIT.STATE.eq(inline(PermitState.unresolved)))
@@ -333,13 +337,13 @@ final class DecisionSql {
                             done(DISPATCH.WORK_ID),
                             done(DISPATCH.LEASE_GENERATION).plus(inline(1)),
                             inline(0),
-                            TripSql.ACTIVE_EPOCH,
+                            CommandPreambleSql.ACTIVE_EPOCH,
                             inline(PermitState.applied),
-                            done(RulesSql.NOW),
-                            done(RulesSql.NOW),
-                            done(RulesSql.CODE),
-                            done(RulesSql.RESULT))
-                        .from(step(RulesSql.DONE))
+                            done(TransitionSql.NOW),
+                            done(TransitionSql.NOW),
+                            done(TransitionSql.CODE),
+                            done(TransitionSql.RESULT))
+                        .from(cte(TransitionSql.DONE))
                         .where(isProven())
                         .and(
                             notExists(
@@ -352,7 +356,7 @@ final class DecisionSql {
   }
 
   private static Condition isProven() {
-    return done(RulesSql.EXIT).eq(inline(RulesSql.text(Decision.APPLIED)));
+    return done(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.APPLIED)));
   }
 
   private static Statement keep() {
@@ -368,12 +372,14 @@ final class DecisionSql {
         name("kept")
             .as(
                 update(DISPATCH)
-                    .set(DISPATCH.EPOCH_NO, TripSql.ACTIVE_EPOCH)
-                    .set(DISPATCH.IN_DOUBT, field(isInDoubt()))
+                    .set(DISPATCH.EPOCH_NO, CommandPreambleSql.ACTIVE_EPOCH)
+                    .set(DISPATCH.AMBIGUOUS, field(isInDoubt()))
                     .set(DISPATCH.CANCEL_REQUESTED_AT, cancelRequestedAt())
                     .set(
-                        DISPATCH.ASK_AT,
-                        when(waits, coalesce(DISPATCH.ASK_AT, ReconciliationSql.FIRST_ASKED_AT)))
+                        DISPATCH.RECONCILE_AT,
+                        when(
+                            waits,
+                            coalesce(DISPATCH.RECONCILE_AT, ReconciliationSql.FIRST_ASKED_AT)))
                     .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                     .from(CONTRACT)
                     .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
@@ -382,18 +388,19 @@ final class DecisionSql {
                         DISPATCH.SCOPE_KEY,
                         DISPATCH.WORK_ID,
                         DISPATCH.LEASE_GENERATION,
-                        next.as(RulesSql.NEXT),
-                        NOW.as(RulesSql.NOW)));
+                        next.as(TransitionSql.NEXT),
+                        NOW.as(TransitionSql.NOW)));
     return Statement.ofRows(
-        with(kept, tell("kept")).select(column("kept", RulesSql.NEXT)).from(step("kept")));
+        with(kept, tell("kept")).select(column("kept", TransitionSql.NEXT)).from(cte("kept")));
   }
 
   private static CommonTableExpression<?> tell(String decided) {
-    return CommandSql.tell(decided, column(decided, RulesSql.NOW), column(decided, RulesSql.NEXT));
+    return CommandSql.tell(
+        decided, column(decided, TransitionSql.NOW), column(decided, TransitionSql.NEXT));
   }
 
   private static Condition isTheirs(Field<UUID> id, Field<Long> scopeKey) {
-    return scopeKey.eq(TripSql.SCOPE_KEY).and(id.eq(any(IDS)));
+    return scopeKey.eq(CommandPreambleSql.SCOPE_KEY).and(id.eq(any(IDS)));
   }
 
   private static Field<Boolean> isTrue(String name, Condition condition) {

@@ -5,7 +5,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.step;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
@@ -36,8 +36,8 @@ final class DisableSql {
 
   private static final Field<Instant> NOW = SessionSettings.clock();
 
-  /** Waits for as long as {@link StoreSql#PATIENCE} says. */
-  static final Script LOCK = Script.of(StoreSql.lockExclusively(TripSql.SCOPE_KEY));
+  /** Waits for as long as {@link StoreSql#LOCK_TIMEOUT} says. */
+  static final Script LOCK = Script.of(StoreSql.lockExclusively(CommandPreambleSql.SCOPE_KEY));
 
   static final Field<Integer> SUSPENDED = count().as("suspended");
 
@@ -56,7 +56,7 @@ final class DisableSql {
             .set(SCOPE.DISABLED_AT, NOW)
             .set(SCOPE.DISABLED_BY, CommandSql.ACTOR)
             .set(SCOPE.DISABLE_REASON, CommandSql.REASON)
-            .where(SCOPE.SCOPE_KEY.eq(TripSql.SCOPE_KEY)));
+            .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY)));
   }
 
   private static Statement suspendAll() {
@@ -65,22 +65,22 @@ final class DisableSql {
             "suspended",
             column("suspended", DISPATCH.DUE_AT),
             inline(SuspendReason.scope_disabled.getLiteral()));
-    return Statement.ofRows(with(suspend(), tell).select(SUSPENDED).from(step("suspended")));
+    return Statement.ofRows(with(suspend(), tell).select(SUSPENDED).from(cte("suspended")));
   }
 
   /** A leased Work may have been sent, or may be sent just now: it is in doubt. */
   private static CommonTableExpression<?> suspend() {
     Condition isInDoubt =
-        condition(DISPATCH.IN_DOUBT).or(DISPATCH.STATE.eq(inline(DispatchState.leased)));
+        condition(DISPATCH.AMBIGUOUS).or(DISPATCH.STATE.eq(inline(DispatchState.leased)));
     Condition mayBeAsked = CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution));
     return name("suspended")
         .as(
             update(DISPATCH)
                 .set(DISPATCH.STATE, inline(DispatchState.suspended))
                 .set(DISPATCH.REASON, inline(SuspendReason.scope_disabled))
-                .set(DISPATCH.IN_DOUBT, field(isInDoubt))
+                .set(DISPATCH.AMBIGUOUS, field(isInDoubt))
                 .set(
-                    DISPATCH.ASK_AT,
+                    DISPATCH.RECONCILE_AT,
                     when(isInDoubt.and(mayBeAsked), ReconciliationSql.FIRST_ASKED_AT))
                 .set(DISPATCH.DUE_AT, NOW)
                 .set(DISPATCH.LEASE_OWNER, inline(null, DISPATCH.LEASE_OWNER))
@@ -88,7 +88,7 @@ final class DisableSql {
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .from(CONTRACT)
-                .where(DISPATCH.SCOPE_KEY.eq(TripSql.SCOPE_KEY))
+                .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
                 .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                 .returning(DISPATCH.WORK_ID, DISPATCH.LEASE_GENERATION, DISPATCH.DUE_AT));
@@ -101,7 +101,7 @@ final class DisableSql {
             .set(PERMIT.SETTLED_AT, DISPATCH.DUE_AT)
             .set(PERMIT.CODE, CommandSql.KIND)
             .from(DISPATCH)
-            .where(DISPATCH.SCOPE_KEY.eq(TripSql.SCOPE_KEY))
+            .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
             .and(DISPATCH.STATE.eq(inline(DispatchState.suspended)))
             .and(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))

@@ -1,8 +1,8 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.identity.IdempotencyKey;
-import dev.handofffence.internal.identity.ScopeId;
+import dev.handofffence.internal.store.IdempotencyKey;
+import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.UUID;
@@ -47,23 +47,23 @@ public record Filter(
   }
 
   @Override
-  public Filter scope(String scope) {
+  public Filter withScope(String scope) {
     ScopeId wanted = ScopeId.of(scope);
     return new Filter(key, state, id, revision, wanted, contractName, codeOrReason, changedSince);
   }
 
   @Override
-  public Filter contract(String name) {
+  public Filter withContract(String name) {
     return new Filter(key, state, id, revision, tenant, name, codeOrReason, changedSince);
   }
 
   @Override
-  public Filter code(String code) {
+  public Filter withCode(String code) {
     return new Filter(key, state, id, revision, tenant, contractName, code, changedSince);
   }
 
   @Override
-  public Filter since(Instant lastChange) {
+  public Filter changedSince(Instant lastChange) {
     return new Filter(key, state, id, revision, tenant, contractName, codeOrReason, lastChange);
   }
 

@@ -21,7 +21,7 @@ record LockedWork(
 
   /** Whether there may be an effect that the store does not know of. */
   boolean isInDoubt() {
-    return view.isInDoubt();
+    return view.ambiguous();
   }
 
   UUID id() {

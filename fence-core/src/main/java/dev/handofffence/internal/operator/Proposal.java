@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decision that is wanted, with its conditions (protocol section 7). The next state of the Work
- * is decided by {@link dev.handofffence.internal.dispatch.RulesSql}.
+ * is decided by {@link dev.handofffence.internal.dispatch.TransitionSql}.
  *
  * @param everywhere where to look when a filter names neither a Work nor a state
  * @param result of the effect; null when it has none or none is known
@@ -55,15 +55,15 @@ record Proposal(
                   && (result == null
                       ? !isApplied || !isManual(work) || !hasResult(work)
                       : result.fits(work.resultFormat()));
-          return isProof ? null : Problem.PROOF_REQUIRED;
+          return isProof ? null : Problem.EVIDENCE_REQUIRED;
         });
   }
 
-  static Proposal runNow() {
+  static Proposal retry() {
     return new Proposal(
         CommandKind.RETRY,
         Source.UNENDED_OR_WITHOUT_EFFECT,
-        Decision.AGAIN,
+        Decision.RETRIED,
         null,
         true,
         Proposal::objectionToRunning);
@@ -81,7 +81,7 @@ record Proposal(
 
   /** Whether it makes Work run, which must not happen in a disabled scope. */
   boolean letsWorkRun() {
-    return decision == Decision.AGAIN || decision == Decision.RELEASED;
+    return decision == Decision.RETRIED || decision == Decision.RELEASED;
   }
 
   /** Whether it is about the Work as it was looked at; a cancellation is wanted in any case. */
@@ -111,7 +111,7 @@ record Proposal(
     } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {
       return Problem.CANCELLATION_REQUESTED;
     }
-    return work.isInDoubt() && !mayBeRepeated(work) ? Problem.PROOF_REQUIRED : null;
+    return work.isInDoubt() && !mayBeRepeated(work) ? Problem.EVIDENCE_REQUIRED : null;
   }
 
   private static boolean isSuspended(LockedWork work) {

@@ -2,11 +2,11 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.PLACE;
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.step;
+import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
@@ -68,7 +68,10 @@ final class ReconciliationSql {
   static final Script TAKE =
       Script.of(
           Statement.of(
-              select(StoreSql.flushesCommit(false), StoreSql.EPOCH_LOCK, TripSql.SHOW_SCOPE)
+              select(
+                      StoreSql.flushesCommit(false),
+                      StoreSql.EPOCH_LOCK,
+                      CommandPreambleSql.SHOW_SCOPE)
                   .select(StoreSql.plansByKeys())),
           StoreSql.READ,
           take());
@@ -92,29 +95,32 @@ final class ReconciliationSql {
                     .on(CONTRACT.NAME.eq(column("given", CONTRACT.NAME)))
                     .and(CONTRACT.VERSION.eq(column("given", CONTRACT.VERSION))));
     Table<?> next =
-        ofEachContract(PLACE.SCOPE_KEY.gt(scopeKey), PLACE.SCOPE_KEY, 1).asTable("next");
+        ofEachContract(DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
+            .asTable("next");
     CommonTableExpression<?> visited =
         name("visited")
             .fields("scope_key", "number")
             .as(
                 select(param("after_scope", SQLDataType.BIGINT), inline(0))
                     .unionAll(
-                        select(column("next", PLACE.SCOPE_KEY), NUMBER.plus(inline(1)))
-                            .from(step("visited"), lateral(next))
+                        select(column("next", DISPATCH_QUEUE.SCOPE_KEY), NUMBER.plus(inline(1)))
+                            .from(cte("visited"), lateral(next))
                             .where(NUMBER.lt(inline(SCOPES)))));
     Table<?> due =
         ofEachContract(
-                PLACE
+                DISPATCH_QUEUE
                     .SCOPE_KEY
                     .eq(scopeKey)
-                    .and(PLACE.ASK_AT.le(SessionSettings.function("now", SQLDataType.INSTANT))),
-                PLACE.ASK_AT,
+                    .and(
+                        DISPATCH_QUEUE.RECONCILE_AT.le(
+                            SessionSettings.function("now", SQLDataType.INSTANT))),
+                DISPATCH_QUEUE.RECONCILE_AT,
                 OF_A_SCOPE)
             .asTable("due");
     return Statement.ofRows(
         withRecursive(wanted, visited)
-            .select(NUMBER, scopeKey, column("due", PLACE.WORK_ID))
-            .from(step("visited"))
+            .select(NUMBER, scopeKey, column("due", DISPATCH_QUEUE.WORK_ID))
+            .from(cte("visited"))
             .leftJoin(lateral(due))
             .on(trueCondition())
             .where(NUMBER.gt(inline(0)))
@@ -125,17 +131,17 @@ final class ReconciliationSql {
   /** The first places of the wanted contracts, by one search for each of them. */
   private static Select<?> ofEachContract(Condition which, Field<?> order, int limit) {
     Table<?> place =
-        select(PLACE.SCOPE_KEY, PLACE.WORK_ID, PLACE.ASK_AT)
-            .from(PLACE)
-            .where(PLACE.EPOCH_NO.eq(TripSql.ACTIVE_EPOCH))
-            .and(PLACE.CONTRACT_KEY.eq(column("wanted", CONTRACT.CONTRACT_KEY)))
-            .and(PLACE.ASK_AT.isNotNull())
+        select(DISPATCH_QUEUE.SCOPE_KEY, DISPATCH_QUEUE.WORK_ID, DISPATCH_QUEUE.RECONCILE_AT)
+            .from(DISPATCH_QUEUE)
+            .where(DISPATCH_QUEUE.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
+            .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column("wanted", CONTRACT.CONTRACT_KEY)))
+            .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
             .and(which)
             .orderBy(order)
             .limit(inline(limit))
             .asTable("place");
     return select(place.fields())
-        .from(step("wanted"), lateral(place))
+        .from(cte("wanted"), lateral(place))
         .orderBy(column("place", order))
         .limit(inline(limit));
   }
@@ -145,18 +151,19 @@ final class ReconciliationSql {
     Table<?> held =
         select(row.SCOPE_KEY, row.WORK_ID, row.CONTRACT_KEY)
             .from(row)
-            .where(row.SCOPE_KEY.eq(TripSql.SCOPE_KEY))
-            .and(row.WORK_ID.eq(TripSql.WORK_ID))
+            .where(row.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .and(row.WORK_ID.eq(CommandPreambleSql.WORK_ID))
             .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
-            .and(row.ASK_AT.le(NOW))
+            .and(row.RECONCILE_AT.le(NOW))
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("held");
     return Statement.ofRows(
         update(DISPATCH)
             .set(
-                DISPATCH.ASKED, least(DISPATCH.ASKED, inline((short) 1000)).plus(inline((short) 1)))
-            .set(DISPATCH.ASK_AT, askedAgainAt())
+                DISPATCH.RECONCILE_COUNT,
+                least(DISPATCH.RECONCILE_COUNT, inline((short) 1000)).plus(inline((short) 1)))
+            .set(DISPATCH.RECONCILE_AT, askedAgainAt())
             .from(held, CONTRACT, WORK, SCOPE)
             .where(DISPATCH.SCOPE_KEY.eq(column("held", DISPATCH.SCOPE_KEY)))
             .and(DISPATCH.WORK_ID.eq(column("held", DISPATCH.WORK_ID)))
@@ -185,7 +192,9 @@ final class ReconciliationSql {
                     "power",
                     SQLDataType.DOUBLE,
                     inline(2.0),
-                    least(DISPATCH.ASKED.cast(SQLDataType.INTEGER), inline(ENOUGH_DOUBLINGS))));
+                    least(
+                        DISPATCH.RECONCILE_COUNT.cast(SQLDataType.INTEGER),
+                        inline(ENOUGH_DOUBLINGS))));
     Field<Double> seconds =
         greatest(
             Times.seconds(CONTRACT.LEASE_DURATION),

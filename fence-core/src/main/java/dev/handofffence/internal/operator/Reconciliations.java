@@ -1,23 +1,23 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.generated.Tables.PLACE;
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.identity.WorkId;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Suspended Work whose providers are asked what became of an effect. {@link Answers} takes what
- * they say. For one thread.
+ * Suspended Work whose providers are asked what became of an effect. {@link ReconciliationWriter}
+ * takes what they say. For one thread.
  */
 public final class Reconciliations {
 
@@ -74,12 +74,15 @@ public final class Reconciliations {
     if (!rows.isEmpty()) {
       Row last = rows.get(rows.size() - 1);
       if (rows.size() == limit || last.get(ReconciliationSql.NUMBER) == ReconciliationSql.SCOPES) {
-        lastScope = last.get(PLACE.SCOPE_KEY);
+        lastScope = last.get(DISPATCH_QUEUE.SCOPE_KEY);
       }
     }
     return rows.stream()
-        .filter(row -> row.get(PLACE.WORK_ID) != null)
-        .map(row -> new Due(row.get(PLACE.SCOPE_KEY), new WorkId(row.get(PLACE.WORK_ID))))
+        .filter(row -> row.get(DISPATCH_QUEUE.WORK_ID) != null)
+        .map(
+            row ->
+                new Due(
+                    row.get(DISPATCH_QUEUE.SCOPE_KEY), new WorkId(row.get(DISPATCH_QUEUE.WORK_ID))))
         .toList();
   }
 
@@ -88,16 +91,15 @@ public final class Reconciliations {
    * connection in autocommit mode; waits for nothing.
    *
    * @return nothing when it is not due any more, or locked
-   * @throws dev.handofffence.internal.transaction.UnusableStoreException when store or epoch are
-   *     not ours
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException when store or epoch are not ours
    */
-  public Optional<UnclearWork> take(Connection runtime, Due due) throws SQLException {
+  public Optional<AmbiguousWork> claim(Connection runtime, Due due) throws SQLException {
     Binds binds =
         StoreSql.bind(new Binds(), store)
             .set("scope_key", due.scopeKey())
             .set("work_id", due.workId().value());
     List<Rows> results = new RoundTrip().add(ReconciliationSql.TAKE, binds).send(runtime, null);
     StoreCheck.require(StoreSql.store(results.get(0)), store);
-    return results.get(1).stream().map(row -> new UnclearWork(due.workId(), row)).findAny();
+    return results.get(1).stream().map(row -> new AmbiguousWork(due.workId(), row)).findAny();
   }
 }

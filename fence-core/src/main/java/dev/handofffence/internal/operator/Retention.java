@@ -3,11 +3,11 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.internal.operator.RetentionSql.IDENTITIES;
 import static dev.handofffence.internal.operator.RetentionSql.WORK;
 
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.transaction.AutocommitConnection;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.RetentionPosition;
 import dev.handofffence.store.RetentionResult;
@@ -79,12 +79,14 @@ public final class Retention {
       examined += batch.get(WORK.EXAMINED);
       works += batch.get(WORK.REMOVED);
       RetentionPosition next = next(at, batch.get(WORK.SCOPE), batch.get(WORK.LAST_WORK));
-      return next == null ? new RetentionPosition(true, Long.MIN_VALUE, TripSql.NO_WORK) : next;
+      return next == null
+          ? new RetentionPosition(true, Long.MIN_VALUE, CommandPreambleSql.NO_WORK)
+          : next;
     }
 
     private @Nullable RetentionPosition removeIdentities(RetentionPosition at, int rows)
         throws SQLException {
-      Row batch = ask(RetentionSql.REMOVE_IDENTITIES_OF_WORK, binds(policy.identities(), at, rows));
+      Row batch = ask(RetentionSql.REMOVE_IDENTITIES_OF_WORK, binds(policy.keys(), at, rows));
       examined += batch.get(IDENTITIES.EXAMINED);
       identities += batch.get(IDENTITIES.REMOVED);
       commands += batch.get(IDENTITIES.REMOVED_COMMANDS);
@@ -104,7 +106,7 @@ public final class Retention {
       }
       return scope == null || scope == Long.MAX_VALUE
           ? null
-          : new RetentionPosition(at.inIdentities(), scope + 1, TripSql.NO_WORK);
+          : new RetentionPosition(at.inIdentities(), scope + 1, CommandPreambleSql.NO_WORK);
     }
 
     private Row ask(Script script, Binds binds) throws SQLException {

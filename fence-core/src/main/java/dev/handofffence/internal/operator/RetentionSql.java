@@ -1,13 +1,13 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.REMOVE_EXPIRED_KEYS;
 import static dev.handofffence.generated.Tables.REMOVE_FINISHED_WORK;
-import static dev.handofffence.generated.Tables.REMOVE_IDENTITIES;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.tables.RemoveExpiredKeys;
 import dev.handofffence.generated.tables.RemoveFinishedWork;
-import dev.handofffence.generated.tables.RemoveIdentities;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import java.util.UUID;
@@ -31,8 +31,8 @@ final class RetentionSql {
           AFTER_WORK,
           MAX_ROWS);
 
-  static final RemoveIdentities IDENTITIES =
-      REMOVE_IDENTITIES(KEEP_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+  static final RemoveExpiredKeys IDENTITIES =
+      REMOVE_EXPIRED_KEYS(KEEP_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
 
   static final Field<Integer> REMOVED_WORKERS =
       Routines.removeWorkers(KEEP_SECONDS, MAX_ROWS).as("removed");

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.generated.Tables.EVERY_SCOPE;
+import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
@@ -20,10 +20,10 @@ final class ScopeListSql {
   static final Script LIST =
       Script.of(
           Statement.ofRows(
-              select(EVERY_SCOPE.fields())
-                  .from(EVERY_SCOPE)
-                  .where(EVERY_SCOPE.SCOPE_ID.gt(param("after", SQLDataType.VARCHAR)))
-                  .orderBy(EVERY_SCOPE.SCOPE_ID)
+              select(ALL_SCOPES.fields())
+                  .from(ALL_SCOPES)
+                  .where(ALL_SCOPES.SCOPE_ID.gt(param("after", SQLDataType.VARCHAR)))
+                  .orderBy(ALL_SCOPES.SCOPE_ID)
                   .limit(param("limit", SQLDataType.INTEGER))));
 
   private ScopeListSql() {}

@@ -1,11 +1,11 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.transaction.AutocommitConnection;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Existence.exists;
+import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -95,11 +95,12 @@ final class SearchSql {
   private static final Map<Source, Script> SCRIPTS =
       Map.of(
           Source.BY_KEY, script(works(WORK.IDEMPOTENCY_KEY.eq(text("key")))),
-          Source.BY_ID, script(works(WORK.WORK_ID.eq(TripSql.WORK_ID))),
+          Source.BY_ID, script(works(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))),
           Source.UNENDED, script(unended(trueCondition())),
           Source.SUSPENDED, script(suspended()),
           Source.LEASED, script(leased()),
-          Source.OF_OLD_EPOCH, script(unended(DISPATCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH))),
+          Source.OF_OLD_EPOCH,
+              script(unended(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))),
           Source.WITHOUT_EFFECT, script(withoutEffect()),
           Source.SUCCEEDED, script(succeeded()),
           Source.UNENDED_OR_WITHOUT_EFFECT,
@@ -117,7 +118,7 @@ final class SearchSql {
     return new Binds()
         .set("scope_keys", scopeKeys)
         .set("key", orAny(filter.key()))
-        .set("work_id", filter.id() == null ? TripSql.NO_WORK : filter.id())
+        .set("work_id", filter.id() == null ? CommandPreambleSql.NO_WORK : filter.id())
         .set("state", filter.state() == null ? ANY : filter.state().name().toLowerCase(Locale.ROOT))
         .set("contract", orAny(filter.contractName()))
         .set("code", orAny(filter.codeOrReason()))
@@ -201,7 +202,8 @@ final class SearchSql {
   /** Work of an older epoch counts as suspended. */
   private static Select<Record2<Long, UUID>> suspended() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition isOld = DISPATCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH).and(exists(someOfOldEpoch()));
+    Condition isOld =
+        DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH).and(exists(someOfOldEpoch()));
     return unended(isSuspended).unionAll(unended(isSuspended.not().and(isOld)));
   }
 
@@ -220,17 +222,19 @@ final class SearchSql {
             .asTable("ready");
     return select(inline(1))
         .from(EPOCH, CONTRACT, lateral(ready))
-        .where(EPOCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH))
+        .where(EPOCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))
         .unionAll(
             select(inline(1))
                 .from(DISPATCH)
                 .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
                 .and(condition("({0}) is true", DISPATCH.SCOPE_KEY.eq(GIVEN)))
-                .and(condition("({0}) is true", DISPATCH.EPOCH_NO.lt(TripSql.ACTIVE_EPOCH))));
+                .and(
+                    condition(
+                        "({0}) is true", DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))));
   }
 
   private static Select<Record2<Long, UUID>> withoutEffect() {
-    return works(WORK.ENDED.isNotNull().and(WORK.PAYLOAD.isNotNull()));
+    return works(WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
   }
 
   private static Select<Record2<Long, UUID>> succeeded() {

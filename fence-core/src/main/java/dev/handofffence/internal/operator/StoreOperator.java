@@ -3,19 +3,19 @@ package dev.handofffence.internal.operator;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.lookup.LookupSql;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ActiveStore;
-import dev.handofffence.internal.transaction.AutocommitConnection;
-import dev.handofffence.operator.Decided;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
@@ -50,14 +50,14 @@ public final class StoreOperator implements WorkOperator {
 
   private final DataSource login;
   private final boolean isDry;
-  private final Consumer<Decided> listener;
+  private final Consumer<CommandResult> listener;
 
   /** Opens nothing. */
   public StoreOperator(DataSource login) {
     this(Objects.requireNonNull(login, "login"), false, done -> {});
   }
 
-  private StoreOperator(DataSource login, boolean isDry, Consumer<Decided> listener) {
+  private StoreOperator(DataSource login, boolean isDry, Consumer<CommandResult> listener) {
     this.login = login;
     this.isDry = isDry;
     this.listener = listener;
@@ -69,7 +69,7 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public WorkOperator progress(Consumer<Decided> next) {
+  public WorkOperator onProgress(Consumer<CommandResult> next) {
     return new StoreOperator(login, isDry, next);
   }
 
@@ -122,22 +122,22 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public Decided runNow(WorkFilter which, Decision decision) {
-    return decide(Proposal.runNow(), which, decision);
+  public CommandResult retry(WorkFilter which, AuditInfo decision) {
+    return decide(Proposal.retry(), which, decision);
   }
 
   @Override
-  public Decided cancel(WorkFilter which, Decision decision) {
+  public CommandResult cancel(WorkFilter which, AuditInfo decision) {
     return decide(Proposal.cancel(), which, decision);
   }
 
   @Override
-  public Decided release(WorkFilter which, boolean wasRestored, Decision decision) {
+  public CommandResult release(WorkFilter which, boolean wasRestored, AuditInfo decision) {
     return decide(Proposal.release(wasRestored), which, decision);
   }
 
   @Override
-  public Decided resolve(WorkFilter which, Evidence<?> evidence, Decision decision) {
+  public CommandResult resolve(WorkFilter which, Evidence<?> evidence, AuditInfo decision) {
     if (evidence.isUnknown()) {
       throw new FenceException(Problem.INVALID_REQUEST, "evidence that says nothing");
     }
@@ -153,12 +153,12 @@ public final class StoreOperator implements WorkOperator {
         .get(0, Boolean.class);
   }
 
-  private Decided decide(Proposal proposal, WorkFilter which, Decision decision) {
+  private CommandResult decide(Proposal proposal, WorkFilter which, AuditInfo decision) {
     Filter filter = (Filter) which;
     StoreIdentity store = store();
     WhoAndWhy given = (WhoAndWhy) decision;
     WhoAndWhy complete = complete(given);
-    ManyCommands commands = new ManyCommands(login, store, proposal, complete, filter, isDry);
+    BulkCommand commands = new BulkCommand(login, store, proposal, complete, filter, isDry);
     Source source = Search.source(filter, proposal.everywhere());
     List<Long[]> scopes = scopes(filter);
     Tally sum = Tally.NONE;
@@ -181,7 +181,7 @@ public final class StoreOperator implements WorkOperator {
         : Tally.of(changedEver(proposal, complete, scopes), sum.refused());
   }
 
-  private Tally decide(ManyCommands commands, Search.@Nullable Page page, Tally before) {
+  private Tally decide(BulkCommand commands, Search.@Nullable Page page, Tally before) {
     Tally sum = before;
     if (page != null) {
       for (List<WorkView> ofScope : page.byScope()) {
@@ -215,7 +215,7 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public List<ScopeView> tenants() {
+  public List<ScopeView> scopes() {
     store();
     return allTenants();
   }
@@ -234,8 +234,8 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public long disable(String tenant, Decision decision) {
-    return new Disabling(store(), login)
+  public long disableScope(String tenant, AuditInfo decision) {
+    return new ScopeDisabler(store(), login)
         .disable(ScopeId.of(tenant), complete((WhoAndWhy) decision), PATIENCE);
   }
 

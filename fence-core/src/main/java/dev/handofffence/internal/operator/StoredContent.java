@@ -3,9 +3,9 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.WORK;
 
-import dev.handofffence.internal.lookup.LookupSql;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.WorkContent;
 import java.util.Map;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.Decided;
+import dev.handofffence.operator.CommandResult;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 
 /** Counts of a decision so far. Immutable. */
-record Tally(long changed, Map<Problem, Long> refused) implements Decided {
+record Tally(long changed, Map<Problem, Long> refused) implements CommandResult {
 
   static final Tally NONE = new Tally(0, Map.of());
 

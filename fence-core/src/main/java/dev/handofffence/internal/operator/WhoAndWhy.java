@@ -2,8 +2,8 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.identity.CommandId;
-import dev.handofffence.operator.Decision;
+import dev.handofffence.internal.store.CommandId;
+import dev.handofffence.operator.AuditInfo;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param givenId null for a random one
  */
 public record WhoAndWhy(String reason, @Nullable String givenActor, @Nullable String givenId)
-    implements Decision {
+    implements AuditInfo {
 
   /** Leaves room for the id of each Work. */
   private static final int LONGEST_ID = 150;
@@ -31,13 +31,13 @@ public record WhoAndWhy(String reason, @Nullable String givenActor, @Nullable St
   }
 
   @Override
-  public WhoAndWhy by(String actor) {
+  public WhoAndWhy actor(String actor) {
     checkLength("actor", actor, LONGEST_ACTOR);
     return new WhoAndWhy(reason, actor, givenId);
   }
 
   @Override
-  public WhoAndWhy id(String id) {
+  public WhoAndWhy commandId(String id) {
     if (id.length() > LONGEST_ID) {
       throw new FenceException(
           Problem.INVALID_REQUEST,

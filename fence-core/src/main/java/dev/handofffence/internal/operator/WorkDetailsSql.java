@@ -5,12 +5,12 @@ import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.internal.identity.ScopeId;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
@@ -36,7 +36,7 @@ final class WorkDetailsSql {
   /** Reads the permits and the entries, the last first. */
   static final Script READ =
       Script.of(
-          TripSql.SHOW,
+          CommandPreambleSql.SHOW,
           Statement.ofRows(
               lastOf(
                   PERMIT.SCOPE_KEY,
@@ -57,7 +57,7 @@ final class WorkDetailsSql {
   private WorkDetailsSql() {}
 
   static Binds binds(WorkView work) {
-    return TripSql.scope(ScopeId.of(work.scope())).set("work_id", work.workId());
+    return CommandPreambleSql.scope(ScopeId.of(work.scope())).set("work_id", work.workId());
   }
 
   /**
@@ -105,8 +105,8 @@ final class WorkDetailsSql {
     return select(order)
         .select(more)
         .from(scopeKey.getTable())
-        .where(scopeKey.eq(TripSql.SCOPE_KEY))
-        .and(workId.eq(TripSql.WORK_ID))
+        .where(scopeKey.eq(CommandPreambleSql.SCOPE_KEY))
+        .and(workId.eq(CommandPreambleSql.WORK_ID))
         .orderBy(order.stream().map(Field::desc).toList())
         .limit(inline(LAST));
   }

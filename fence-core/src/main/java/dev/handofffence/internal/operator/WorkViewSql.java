@@ -39,10 +39,10 @@ final class WorkViewSql {
 
   static final Field<Instant> CHANGED_AT =
       coalesce(
-              WORK_STATE.ENDED_AT,
+              WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
               field(last(coalesce(PERMIT.SETTLED_AT, PERMIT.GRANTED_AT), noCondition())),
-              WORK_STATE.ACCEPTED_AT)
+              WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
   static final List<Field<?>> COLUMNS =
@@ -60,8 +60,8 @@ final class WorkViewSql {
           CODE,
           WORK_STATE.REVISION,
           WORK_STATE.ATTEMPT,
-          WORK_STATE.IN_DOUBT,
-          WORK_STATE.ACCEPTED_AT,
+          WORK_STATE.AMBIGUOUS,
+          WORK_STATE.ENQUEUED_AT,
           CHANGED_AT,
           WORK_STATE.DUE_AT,
           WORK_STATE.LEASE_EXPIRES_AT,
@@ -76,7 +76,7 @@ final class WorkViewSql {
    * @param more columns beside those of the view
    */
   static SelectConditionStep<Record> ofWorks(Condition which, Field<?>... more) {
-    return ofAnyScope(WORK_STATE.SCOPE_KEY.eq(TripSql.SCOPE_KEY).and(which), more);
+    return ofAnyScope(WORK_STATE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY).and(which), more);
   }
 
   /**
@@ -113,8 +113,8 @@ final class WorkViewSql {
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
         row.get(CONTRACT.MAX_ATTEMPTS),
-        Boolean.TRUE.equals(row.get(WORK_STATE.IN_DOUBT)),
-        row.get(WORK_STATE.ACCEPTED_AT),
+        Boolean.TRUE.equals(row.get(WORK_STATE.AMBIGUOUS)),
+        row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> runs),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),

@@ -46,23 +46,23 @@ public final class Listeners implements WorkListener {
     }
 
     @Override
-    public Duration took() {
+    public Duration duration() {
       return Duration.ZERO;
     }
   }
 
   void accepted(String scope, WorkRequest<?, ?> request, UUID workId, WorkState state) {
     if (!all.isEmpty()) {
-      accepted(new Written(request.contract().name(), scope, workId, state, request.headers()));
+      onEnqueued(new Written(request.contract().name(), scope, workId, state, request.headers()));
     }
   }
 
   @Override
-  public <P, R> WorkRequest<P, R> accepting(WorkRequest<P, R> request) {
+  public <P, R> WorkRequest<P, R> beforeEnqueue(WorkRequest<P, R> request) {
     WorkRequest<P, R> latest = request;
     for (WorkListener each : all) {
       try {
-        latest = Objects.requireNonNull(each.accepting(latest), "the request");
+        latest = Objects.requireNonNull(each.beforeEnqueue(latest), "the request");
       } catch (Throwable e) { // of the application
         log(e);
       }
@@ -71,33 +71,33 @@ public final class Listeners implements WorkListener {
   }
 
   @Override
-  public void accepted(Event event) {
-    tell(each -> each.accepted(event));
+  public void onEnqueued(Event event) {
+    tell(each -> each.onEnqueued(event));
   }
 
   @Override
-  public void started(Event event) {
-    tell(each -> each.started(event));
+  public void onAttemptStarted(Event event) {
+    tell(each -> each.onAttemptStarted(event));
   }
 
   @Override
-  public void decided(Event event) {
-    tell(each -> each.decided(event));
+  public void onHandoff(Event event) {
+    tell(each -> each.onHandoff(event));
   }
 
   @Override
-  public void exited(Event event) {
-    tell(each -> each.exited(event));
+  public void onAttemptFinished(Event event) {
+    tell(each -> each.onAttemptFinished(event));
   }
 
   @Override
-  public void lost(Event event) {
-    tell(each -> each.lost(event));
+  public void onLeaseLost(Event event) {
+    tell(each -> each.onLeaseLost(event));
   }
 
   @Override
-  public void ended(Event event) {
-    tell(each -> each.ended(event));
+  public void onOutcomeRecorded(Event event) {
+    tell(each -> each.onOutcomeRecorded(event));
   }
 
   private void tell(Consumer<WorkListener> event) {

@@ -2,18 +2,16 @@ package dev.handofffence.internal.queue;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.internal.acceptance.Acceptance;
-import dev.handofffence.internal.acceptance.AcceptanceLimits;
 import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.HandoffTimeouts;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.store.ActiveStore;
-import dev.handofffence.internal.transaction.OwnTransactions;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -31,7 +29,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   private final DataSource database;
   private final Set<Endpoint> endpoints = new HashSet<>();
-  private Transactions transactions;
+  private TransactionRunner transactions;
   private final List<WorkListener> listeners = new ArrayList<>();
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
@@ -45,7 +43,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   @Override
-  public QueueBuilder transactions(Transactions ofTheApplication) {
+  public QueueBuilder transactions(TransactionRunner ofTheApplication) {
     this.transactions = Objects.requireNonNull(ofTheApplication, "transactions");
     return this;
   }
@@ -69,7 +67,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   @Override
-  public QueueBuilder store(UUID id) {
+  public QueueBuilder storeId(UUID id) {
     this.storeId = Objects.requireNonNull(id, "storeId");
     return this;
   }
@@ -103,19 +101,19 @@ public final class QueueBuilder implements WorkQueue.Builder {
     return new StoreQueue(core(), DEFAULT_SCOPE);
   }
 
-  private Core core() {
+  private QueueContext core() {
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null
             ? StoreIdentity.of(storeId, epoch)
             : ActiveStore.find(database, storeId, epoch);
-    return new Core(
+    return new QueueContext(
         store,
         database,
         transactions,
         FenceSettings.of(database, endpoints).withTimeouts(timeouts),
         new Listeners(listeners),
-        new Acceptance(store, database, AcceptanceLimits.standard(), true),
+        new Enqueuer(store, database, EnqueueLimits.standard(), true),
         new Cancellation(store, database));
   }
 }

@@ -1,21 +1,20 @@
 package dev.handofffence.internal.queue;
 
-import dev.handofffence.AcceptedWork;
+import dev.handofffence.EnqueueResult;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.internal.acceptance.Request;
-import dev.handofffence.internal.identity.ScopeId;
-import dev.handofffence.internal.identity.ScopeKey;
-import dev.handofffence.internal.identity.WorkId;
-import dev.handofffence.internal.lookup.LookupSql;
-import dev.handofffence.internal.lookup.WorkReader;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SqlFailure;
-import dev.handofffence.internal.transaction.AutocommitConnection;
-import dev.handofffence.internal.transaction.CallersTransaction;
-import dev.handofffence.internal.transaction.SqlFunction;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -28,7 +27,7 @@ public final class StoreQueue implements WorkQueue {
 
   private static final String LOOKING = "Looking for Work";
 
-  private final Core core;
+  private final QueueContext context;
   private final ScopeId scope;
   private final @Nullable CallersConnection transaction;
 
@@ -37,29 +36,29 @@ public final class StoreQueue implements WorkQueue {
     <T> T with(SqlFunction<T> use) throws SQLException;
   }
 
-  StoreQueue(Core core, String scope) {
-    this(core, ScopeId.of(scope), null);
+  StoreQueue(QueueContext context, String scope) {
+    this(context, ScopeId.of(scope), null);
   }
 
-  private StoreQueue(Core core, ScopeId scope, @Nullable CallersConnection transaction) {
-    this.core = core;
+  private StoreQueue(QueueContext context, ScopeId scope, @Nullable CallersConnection transaction) {
+    this.context = context;
     this.scope = scope;
     this.transaction = transaction;
   }
 
-  public Core core() {
-    return core;
+  public QueueContext context() {
+    return context;
   }
 
   @Override
   public WorkQueue in(Configuration callers) {
-    return new StoreQueue(core, scope, of(callers));
+    return new StoreQueue(context, scope, of(callers));
   }
 
   @Override
   public WorkQueue in(Connection callers) {
     return new StoreQueue(
-        core,
+        context,
         scope,
         new CallersConnection() {
           @Override
@@ -80,58 +79,60 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public WorkQueue scope(String name) {
-    return new StoreQueue(core, ScopeId.of(name), transaction);
+    return new StoreQueue(context, ScopeId.of(name), transaction);
   }
 
   /** Returns the transaction that was given, or else the one that the framework has open. */
   private Optional<CallersConnection> current() {
     return transaction != null
         ? Optional.of(transaction)
-        : core.transactions().current().map(StoreQueue::of);
+        : context.transactions().current().map(StoreQueue::of);
   }
 
   @Override
-  public AcceptedWork accept(WorkRequest<?, ?> request) {
-    return acceptAll(List.of(request)).get(0);
+  public EnqueueResult enqueue(WorkRequest<?, ?> request) {
+    return enqueueAll(List.of(request)).get(0);
   }
 
   @Override
-  public List<AcceptedWork> acceptAll(List<? extends WorkRequest<?, ?>> requests) {
+  public List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests) {
     CallersConnection callers =
         current()
             .orElseThrow(
                 () ->
                     CallersTransaction.required(
-                        "there is no transaction; acceptNow begins one of its own"));
+                        "there is no transaction; enqueueAndCommit begins one of its own"));
     List<Request> encoded = encoded(requests);
     try {
       return told(
           encoded,
-          callers.with(connection -> core.acceptance().acceptAllOrNone(connection, encoded)));
+          callers.with(connection -> context.acceptance().enqueueAllOrNone(connection, encoded)));
     } catch (SQLException e) {
       throw SqlFailure.ofStatement("Accepting Work", e);
     }
   }
 
   @Override
-  public AcceptedWork acceptNow(WorkRequest<?, ?> request) {
+  public EnqueueResult enqueueAndCommit(WorkRequest<?, ?> request) {
     requireNoTransaction();
     List<Request> encoded = encoded(List.of(request));
-    return told(encoded, List.of(core.acceptance().accept(encoded.get(0)).orElseThrow())).get(0);
+    return told(encoded, List.of(context.acceptance().enqueue(encoded.get(0)).orElseThrow()))
+        .get(0);
   }
 
   @Override
-  public List<AcceptedWork> acceptAllNow(List<? extends WorkRequest<?, ?>> requests) {
+  public List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests) {
     requireNoTransaction();
     List<Request> encoded = encoded(requests);
-    return told(encoded, core.acceptance().acceptAllOrNone(encoded));
+    return told(encoded, context.acceptance().enqueueAllOrNone(encoded));
   }
 
-  private List<AcceptedWork> told(List<Request> requests, List<AcceptedWork> accepted) {
+  private List<EnqueueResult> told(List<Request> requests, List<EnqueueResult> accepted) {
     for (int i = 0; i < accepted.size(); i++) {
-      AcceptedWork work = accepted.get(i);
+      EnqueueResult work = accepted.get(i);
       if (!work.isDuplicate()) {
-        core.listener()
+        context
+            .listener()
             .accepted(scope.value(), requests.get(i).work(), work.workId(), work.state());
       }
     }
@@ -141,13 +142,13 @@ public final class StoreQueue implements WorkQueue {
   private void requireNoTransaction() {
     if (current().isPresent()) {
       throw CallersTransaction.required(
-          "acceptNow inside a transaction, whose rollback would leave the Work behind");
+          "enqueueAndCommit inside a transaction, whose rollback would leave the Work behind");
     }
   }
 
   private List<Request> encoded(List<? extends WorkRequest<?, ?>> requests) {
     return requests.stream()
-        .map(request -> new Request(scope, core.listener().accepting(request)))
+        .map(request -> new Request(scope, context.listener().beforeEnqueue(request)))
         .toList();
   }
 
@@ -162,7 +163,7 @@ public final class StoreQueue implements WorkQueue {
         connection -> LookupSql.find(connection, scopeKey, key, contract.name());
     Optional<CallersConnection> callers = current();
     if (callers.isEmpty()) {
-      return AutocommitConnection.withAnyIsolation(core.database(), LOOKING, look);
+      return AutocommitConnection.withAnyIsolation(context.database(), LOOKING, look);
     }
     try {
       return callers.get().with(look);
@@ -180,10 +181,10 @@ public final class StoreQueue implements WorkQueue {
     WorkId id = new WorkId(found.get().id());
     Optional<CallersConnection> callers = current();
     if (callers.isEmpty()) {
-      core.cancellation().cancel(scope, id);
+      context.cancellation().cancel(scope, id);
     } else {
       try {
-        callers.get().with(connection -> core.cancellation().cancel(connection, scope, id));
+        callers.get().with(connection -> context.cancellation().cancel(connection, scope, id));
       } catch (SQLException e) {
         throw SqlFailure.ofStatement("Cancelling Work", e);
       }

@@ -12,7 +12,7 @@ public final class Columns {
 
   private Columns() {}
 
-  public static Table<?> step(String step) {
+  public static Table<?> cte(String step) {
     return DSL.table(name(step));
   }
 

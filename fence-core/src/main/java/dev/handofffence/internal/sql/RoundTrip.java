@@ -45,7 +45,7 @@ public final class RoundTrip {
   private record Part(Script script, Binds binds) {}
 
   /** Asks one question without values, and returns its rows. */
-  public static Rows ask(Connection connection, Statement question) throws SQLException {
+  public static Rows query(Connection connection, Statement question) throws SQLException {
     return new RoundTrip().add(Script.of(question), new Binds()).send(connection, null).get(0);
   }
 
@@ -75,12 +75,12 @@ public final class RoundTrip {
    * The same for a trip that is sent for every Work: the server keeps its plans from the first time
    * on. From the driver's fifth, a pool of many connections would parse and plan for long.
    */
-  public List<Rows> sendAgainAndAgain(Connection connection) throws SQLException {
-    return sendAgainAndAgain(SqlSession.of(connection), null);
+  public List<Rows> executePrepared(Connection connection) throws SQLException {
+    return executePrepared(SqlSession.of(connection), null);
   }
 
   /** The same with a guard, as in {@link #send}. */
-  public List<Rows> sendAgainAndAgain(SqlSession session, @Nullable StatementGuard guard)
+  public List<Rows> executePrepared(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
     return send(session, guard, 1);
   }
@@ -90,7 +90,7 @@ public final class RoundTrip {
    *
    * @param reader is given each result that is wanted, in order
    */
-  public void readAgainAndAgain(Connection connection, ResultReader reader) throws SQLException {
+  public void queryPrepared(Connection connection, ResultReader reader) throws SQLException {
     send(connection, null, 1, reader);
   }
 

@@ -54,7 +54,7 @@ public final class SqlFailure {
   public static RuntimeException ofStatement(String operation, SQLException failure) {
     String state = String.valueOf(failure.getSQLState());
     if (state.startsWith("08") || state.startsWith("57P")) {
-      return unavailable(observed(failure), failure);
+      return unavailable(detail(failure), failure);
     }
     return ofAny(operation, failure);
   }
@@ -74,7 +74,7 @@ public final class SqlFailure {
    *
    * @param logins those that the store was set up for, with their services
    */
-  public static DataAccessException ofAnotherLogin(
+  public static DataAccessException ofUnknownRole(
       String operation, String logins, SQLException failure) {
     return failed(
         operation, "42501", "the login is none that the store was set up for: " + logins, failure);
@@ -87,7 +87,7 @@ public final class SqlFailure {
   }
 
   /** Returns the exception for a step of the owner's that another role tried: 42501. */
-  public static DataAccessException ofAnotherThanTheOwner(String operation, SQLException failure) {
+  public static DataAccessException ofNonOwner(String operation, SQLException failure) {
     return failed(
         operation,
         "42501",
@@ -140,7 +140,7 @@ public final class SqlFailure {
   public static FenceException ofConnecting(Exception failure) {
     return "42501".equals(sqlState(failure))
         ? unavailable("SQLSTATE 42501, the role has no CONNECT privilege on the database", failure)
-        : unavailable(observed(failure), failure);
+        : unavailable(detail(failure), failure);
   }
 
   private static FenceException unavailable(String observed, Exception failure) {
@@ -148,7 +148,7 @@ public final class SqlFailure {
   }
 
   /** Returns what a failure of the store means, by its SQLSTATE: a fixed text. */
-  public static String observed(Throwable failure) {
+  public static String detail(Throwable failure) {
     String state = sqlState(failure);
     if (state == null) {
       return failure instanceof SQLTransientException

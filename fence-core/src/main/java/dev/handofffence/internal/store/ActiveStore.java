@@ -3,9 +3,8 @@ package dev.handofffence.internal.store;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.transaction.AutocommitConnection;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Set;
@@ -48,7 +47,7 @@ public final class ActiveStore {
 
   private static StoreRecord read(Connection connection) throws SQLException {
     try {
-      StoreRecord row = StoreSql.store(RoundTrip.ask(connection, StoreSql.READ));
+      StoreRecord row = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
       if (row == null) {
         throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
       }

@@ -2,8 +2,7 @@ package dev.handofffence.internal.store;
 
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
-import dev.handofffence.internal.identity.StoreIdentity;
-import dev.handofffence.internal.transaction.UnusableStoreException;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -41,12 +40,12 @@ public final class StoreCheck {
   /** Returns the first problem of the schema alone. */
   public static Optional<Problem> schemaProblem(StoreRecord store) {
     return when(store.getSchemaVersion() < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
-        .or(() -> when(store.getOldestWriter() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
+        .or(() -> when(store.getMinWriterVersion() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
         .or(
             () ->
                 when(
-                    store.getOldestReader() > store.getOldestWriter()
-                        || store.getOldestWriter() > store.getSchemaVersion(),
+                    store.getMinReaderVersion() > store.getMinWriterVersion()
+                        || store.getMinWriterVersion() > store.getSchemaVersion(),
                     Problem.SCHEMA_INCONSISTENT));
   }
 

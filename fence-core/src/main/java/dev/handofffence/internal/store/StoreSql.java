@@ -9,7 +9,6 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -51,7 +50,7 @@ public final class StoreSql {
           SessionSettings.setLocally(IDLE_TIMEOUT, inline("60000")));
 
   /** Microseconds that an exclusive lock may be waited for. */
-  public static final String PATIENCE = "patience";
+  public static final String LOCK_TIMEOUT = "patience";
 
   private static final Param<UUID> STORE_ID = param("store_id", SQLDataType.UUID);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
@@ -63,9 +62,9 @@ public final class StoreSql {
           .eq(STORE_ID)
           .and(STORE.ACTIVE_EPOCH.eq(EPOCH))
           .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
-          .and(STORE.OLDEST_WRITER.le(inline(StoreCheck.SCHEMA_VERSION)))
-          .and(STORE.OLDEST_READER.le(STORE.OLDEST_WRITER))
-          .and(STORE.OLDEST_WRITER.le(STORE.SCHEMA_VERSION));
+          .and(STORE.MIN_WRITER_VERSION.le(inline(StoreCheck.SCHEMA_VERSION)))
+          .and(STORE.MIN_READER_VERSION.le(STORE.MIN_WRITER_VERSION))
+          .and(STORE.MIN_WRITER_VERSION.le(STORE.SCHEMA_VERSION));
 
   /** The columns that every schema version has, so that a version mismatch can be reported. */
   private static final List<Field<?>> COLUMNS =
@@ -73,8 +72,8 @@ public final class StoreSql {
           STORE.STORE_ID,
           STORE.ACTIVE_EPOCH,
           STORE.SCHEMA_VERSION,
-          STORE.OLDEST_READER,
-          STORE.OLDEST_WRITER);
+          STORE.MIN_READER_VERSION,
+          STORE.MIN_WRITER_VERSION);
 
   /** Reads the store's row. */
   public static final Statement READ = Statement.ofRows(select(COLUMNS).from(STORE));
@@ -96,7 +95,7 @@ public final class StoreSql {
 
   /**
    * Locks the epoch or a scope, in slices, so that others go on meanwhile, for as long as {@link
-   * #PATIENCE} says; what the lock guards is read by a later statement.
+   * #LOCK_TIMEOUT} says; what the lock guards is read by a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
     return Statement.of(
@@ -107,7 +106,7 @@ public final class StoreSql {
                 key,
                 field(
                     "{0} * interval '1 microsecond'",
-                    SQLDataType.OTHER, param(PATIENCE, SQLDataType.BIGINT)))));
+                    SQLDataType.OTHER, param(LOCK_TIMEOUT, SQLDataType.BIGINT)))));
   }
 
   /** Returns the store of the rows of {@link #READ}; null when there is none. */

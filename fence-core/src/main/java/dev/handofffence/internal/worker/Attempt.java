@@ -3,12 +3,12 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.Report;
-import dev.handofffence.internal.dispatch.TakenWork;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.WorkId;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +38,9 @@ final class Attempt {
     TAKEN_BACK
   }
 
-  private final TakenWork work;
+  private final ClaimedWork work;
   private final ContractRow terms;
-  private final Contract<?, ?> contract;
+  private final Registration<?, ?> contract;
   private final Engine engine;
   private final long takenAt;
   private final CancellationSource cancellation = new CancellationSource();
@@ -66,7 +66,12 @@ final class Attempt {
    * @param engine answers for the claim
    * @param takenAt {@link System#nanoTime()} before the database was asked
    */
-  Attempt(TakenWork work, ContractRow terms, Contract<?, ?> contract, Engine engine, long takenAt) {
+  Attempt(
+      ClaimedWork work,
+      ContractRow terms,
+      Registration<?, ?> contract,
+      Engine engine,
+      long takenAt) {
     this.work = work;
     this.terms = terms;
     this.contract = contract;
@@ -75,7 +80,7 @@ final class Attempt {
     extend(takenAt, work.leaseNanos());
   }
 
-  TakenWork work() {
+  ClaimedWork work() {
     return work;
   }
 
@@ -91,7 +96,7 @@ final class Attempt {
     return terms;
   }
 
-  Contract<?, ?> contract() {
+  Registration<?, ?> contract() {
     return contract;
   }
 
@@ -218,8 +223,8 @@ final class Attempt {
     return isFirst;
   }
 
-  Report report() {
-    return new Report(claim(), exit, code, result);
+  AttemptOutcome report() {
+    return new AttemptOutcome(claim(), exit, code, result);
   }
 
   /** Whether losing the report with the process would cost a decision and not just a repetition. */

@@ -1,8 +1,8 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.identity.WorkId;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.thread.Threads;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -177,7 +177,7 @@ final class Attempts {
   }
 
   private static void handBack(Attempt attempt) {
-    attempt.ends(Exit.HANDED_BACK, "no_place", null);
+    attempt.ends(Exit.CLAIM_RELEASED, "no_place", null);
     attempt.engine().ended(attempt);
   }
 

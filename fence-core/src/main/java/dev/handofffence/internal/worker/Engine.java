@@ -1,9 +1,9 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.dispatch.Next;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.transaction.StoreConnection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -23,14 +23,14 @@ final class Engine {
 
   private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-  private final Parts parts;
+  private final WorkerContext parts;
   private final StoreConnection runtime;
   private final StoreConnection dispatcher;
   private final StoreConnection reporting;
   private final StoreConnection renewing;
-  private final Reports reports;
+  private final OutcomeWriter reports;
   private final LeaseRenewer renewer;
-  private final Tally tally = new Tally();
+  private final RunStats tally = new RunStats();
   private final boolean isOfAHost;
   private final Runnable onNotice;
   private final Runnable onReady;
@@ -45,7 +45,7 @@ final class Engine {
    * @param onNotice runs when an attempt has ended its Work and the application is to be told
    * @param onReady runs when an attempt has ended and its Work is ready again, now or later
    */
-  Engine(Parts parts, boolean isOfAHost, Runnable onNotice, Runnable onReady) {
+  Engine(WorkerContext parts, boolean isOfAHost, Runnable onNotice, Runnable onReady) {
     RuntimeOptions options = parts.options();
     this.parts = parts;
     this.isOfAHost = isOfAHost;
@@ -55,7 +55,7 @@ final class Engine {
     this.dispatcher = new StoreConnection(options.dispatcherDataSource());
     this.reporting = new StoreConnection(options.runtimeDataSource());
     this.renewing = new StoreConnection(options.runtimeDataSource());
-    this.reports = new Reports(parts.leases(), reporting, isOfAHost);
+    this.reports = new OutcomeWriter(parts.leases(), reporting, isOfAHost);
     this.renewer = new LeaseRenewer(this, parts.leases(), renewing);
   }
 
@@ -86,8 +86,8 @@ final class Engine {
   }
 
   /** Returns why a thread beside the taking one makes no progress. */
-  Optional<Trouble> trouble() {
-    return loops().stream().map(Loop::trouble).filter(Objects::nonNull).findFirst();
+  Optional<HealthIssue> trouble() {
+    return loops().stream().map(Loop::issue).filter(Objects::nonNull).findFirst();
   }
 
   List<Loop> loops() {
@@ -98,7 +98,7 @@ final class Engine {
     return isOfAHost;
   }
 
-  Parts parts() {
+  WorkerContext parts() {
     return parts;
   }
 
@@ -112,7 +112,7 @@ final class Engine {
     return dispatcher;
   }
 
-  Tally tally() {
+  RunStats tally() {
     return tally;
   }
 
@@ -153,7 +153,7 @@ final class Engine {
    *
    * @param next what follows; null when its report will not be recorded, so that recovery decides
    */
-  void closed(Attempt attempt, @Nullable Next next) {
+  void closed(Attempt attempt, @Nullable NextState next) {
     if (!attempt.isRunning()) {
       parts.attempts().remove(attempt);
     }
@@ -166,13 +166,13 @@ final class Engine {
     }
   }
 
-  private void tell(Attempt attempt, Next next) {
+  private void tell(Attempt attempt, NextState next) {
     WorkState state = next.state();
     if (state == WorkState.READY) {
       onReady.run();
     } else if (state != null
         && state.isTerminal()
-        && attempt.contract().definition().notifiesEnd()) {
+        && attempt.contract().definition().notifiesOnCompletion()) {
       onNotice.run();
     }
   }

@@ -2,7 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.dispatch.Next;
+import dev.handofffence.internal.dispatch.NextState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -26,31 +26,36 @@ final class Events {
       int attempt,
       Optional<WorkState> state,
       Optional<String> code,
-      Duration took,
+      Duration duration,
       Map<String, String> headers)
       implements WorkListener.Event {}
 
   void started(Attempt attempt) {
     long waited = attempt.work().waitedNanos() + attempt.nanosSinceTake();
-    tell(listener::started, attempt, WorkState.LEASED, null, waited);
+    tell(listener::onAttemptStarted, attempt, WorkState.LEASED, null, waited);
   }
 
   void decided(Attempt attempt, String code, long tookNanos) {
-    tell(listener::decided, attempt, WorkState.LEASED, code, tookNanos);
+    tell(listener::onHandoff, attempt, WorkState.LEASED, code, tookNanos);
   }
 
   void exited(Attempt attempt, long tookNanos) {
-    tell(listener::exited, attempt, WorkState.LEASED, attempt.code(), tookNanos);
+    tell(listener::onAttemptFinished, attempt, WorkState.LEASED, attempt.code(), tookNanos);
   }
 
   void lost(Attempt attempt) {
-    tell(listener::lost, attempt, null, null, 0);
+    tell(listener::onLeaseLost, attempt, null, null, 0);
   }
 
   /** Tells how an attempt was recorded; not what was handed back without having begun. */
-  void ended(Attempt attempt, Next next) {
+  void ended(Attempt attempt, NextState next) {
     if (attempt.hasBegun()) {
-      tell(listener::ended, attempt, next.state(), attempt.code(), attempt.nanosSinceTake());
+      tell(
+          listener::onOutcomeRecorded,
+          attempt,
+          next.state(),
+          attempt.code(),
+          attempt.nanosSinceTake());
     }
   }
 

@@ -4,20 +4,20 @@ import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.TakenWork;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
-import dev.handofffence.internal.identity.Fingerprint;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.lookup.WorkReader;
+import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
 import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ final class Invoker {
   private static final Logger LOG = LoggerFactory.getLogger(Invoker.class);
 
   private final InvocationBinder binder;
-  private final Transactions transactions;
+  private final TransactionRunner transactions;
   private final Events events;
   private final int maxResultBytes;
 
@@ -57,12 +57,12 @@ final class Invoker {
     invoke(attempt, attempt.contract());
   }
 
-  private <P, R> void invoke(Attempt attempt, Contract<P, R> contract) {
+  private <P, R> void invoke(Attempt attempt, Registration<P, R> contract) {
     Call<P, R> call = prepare(attempt, contract);
     if (call == null) {
       return;
     } else if (attempt.token().isCancelled()) {
-      attempt.ends(Exit.HANDED_BACK, "stopped_before_it_began", null);
+      attempt.ends(Exit.CLAIM_RELEASED, "stopped_before_it_began", null);
       return;
     }
     attempt.engine().tally().invoked();
@@ -86,7 +86,7 @@ final class Invoker {
   private record Call<P, R>(Invocation invocation, WorkContext<P, R> work) {}
 
   /** Returns null when there is nothing to call; then the attempt has its report. */
-  private <P, R> @Nullable Call<P, R> prepare(Attempt attempt, Contract<P, R> contract) {
+  private <P, R> @Nullable Call<P, R> prepare(Attempt attempt, Registration<P, R> contract) {
     ContractRow terms = attempt.terms();
     String step = "payload_undecodable";
     try {
@@ -113,7 +113,7 @@ final class Invoker {
     } catch (Throwable e) { // also an Error, of a class that is missing for instance
       if (e.getCause() instanceof InterruptedException) { // says nothing about the contract
         Thread.currentThread().interrupt();
-        attempt.ends(Exit.HANDED_BACK, "interrupted_before_it_began", null);
+        attempt.ends(Exit.CLAIM_RELEASED, "interrupted_before_it_began", null);
         return null;
       }
       LOG.warn(
@@ -129,7 +129,7 @@ final class Invoker {
   }
 
   /** Whether the payload is the one that was accepted. */
-  private static boolean isIntact(TakenWork work, String contract) {
+  private static boolean isIntact(ClaimedWork work, String contract) {
     return MessageDigest.isEqual(work.fingerprint(), Fingerprint.of(contract, work.payload()));
   }
 
@@ -169,7 +169,7 @@ final class Invoker {
     } else if (exit instanceof WorkExit.Succeeded<R> succeeded) {
       succeeded(attempt, definition, succeeded.result());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      attempt.ends(wasStopped(attempt) ? Exit.HANDED_BACK : Exit.RETRY, retry.code(), null);
+      attempt.ends(wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code(), null);
     } else if (exit instanceof WorkExit.FailedWithoutEffect<R> failed) {
       attempt.ends(Exit.NO_EFFECT, failed.code(), null);
     } else if (exit instanceof WorkExit.Ambiguous<R> ambiguous) {

@@ -4,7 +4,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Lease;
 import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.transaction.StoreConnection;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +77,7 @@ final class LeaseRenewer {
     long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - askedAt).min().orElse(0);
     List<Claim> claims = due.stream().map(Attempt::claim).toList();
     List<@Nullable Lease> answers =
-        connection.inOneTrip(
+        connection.inOneRoundTrip(
             Duration.ofNanos(shortest / TRIPS_PER_LEASE), c -> leases.renew(c, claims));
     for (int i = 0; i < due.size(); i++) {
       Lease lease = answers.get(i);

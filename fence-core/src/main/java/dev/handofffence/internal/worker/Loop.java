@@ -3,8 +3,8 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.log.OutageLog;
 import dev.handofffence.internal.thread.Backoff;
-import dev.handofffence.internal.thread.Doorbell;
 import dev.handofffence.internal.thread.Threads;
+import dev.handofffence.internal.thread.WakeSignal;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.function.Function;
@@ -23,8 +23,8 @@ final class Loop {
 
   private static final long WITHOUT_MEMORY_NANOS = Duration.ofMillis(100).toNanos();
 
-  private static final Trouble UNNAMED =
-      new Trouble(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
+  private static final HealthIssue UNNAMED =
+      new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
   /** While a step runs: a caller that needs the next step by some time has to ring. */
   private static final long DURING_A_STEP = Duration.ofDays(365).toNanos();
@@ -33,12 +33,12 @@ final class Loop {
   private final Step step;
   private final Runnable atEnd;
   private final OutageLog outage;
-  private final Doorbell doorbell = new Doorbell();
+  private final WakeSignal doorbell = new WakeSignal();
   private final Backoff failing =
       new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1), new SplittableRandom());
 
   private volatile @Nullable Thread thread;
-  private volatile @Nullable Trouble trouble;
+  private volatile @Nullable HealthIssue issue;
   private volatile boolean stopped;
   private volatile boolean pausing = true;
   private volatile long steppedAt;
@@ -81,7 +81,7 @@ final class Loop {
 
   /** Ends the pause in progress, or the next one. */
   void wake() {
-    doorbell.ring();
+    doorbell.signal();
   }
 
   /** Wakes the thread unless it begins its next step by then anyway. */
@@ -104,13 +104,13 @@ final class Loop {
   }
 
   /** Returns why the last step failed; null when it did not. */
-  @Nullable Trouble trouble() {
-    return trouble;
+  @Nullable HealthIssue issue() {
+    return issue;
   }
 
   /** Whether its last step succeeded and the thread lives. */
   boolean isSound() {
-    return trouble == null && !hasDied();
+    return issue == null && !hasDied();
   }
 
   /** Whether the thread has ended although no one stopped it. */
@@ -137,7 +137,7 @@ final class Loop {
     } finally {
       pausing = true; // a loop that was stopped is neither slow nor in trouble
       if (stopped) {
-        trouble = null;
+        issue = null;
       } else {
         LOG.error("The thread {} has ended; this worker takes no more Work", name);
       }
@@ -157,8 +157,8 @@ final class Loop {
   private long step() {
     try {
       long pause = step.run();
-      if (trouble != null) {
-        trouble = null;
+      if (issue != null) {
+        issue = null;
         failing.reset();
         outage.succeeded();
       }
@@ -171,12 +171,12 @@ final class Loop {
   /** Without memory even the words for it may be missing: the thread goes on all the same. */
   private long failed(Throwable failure) {
     try {
-      Trouble observed = Trouble.of(failure);
-      trouble = observed;
+      HealthIssue observed = HealthIssue.of(failure);
+      issue = observed;
       outage.failed(observed.text());
       return failing.next();
     } catch (Throwable again) {
-      trouble = UNNAMED;
+      issue = UNNAMED;
       return WITHOUT_MEMORY_NANOS;
     }
   }

@@ -8,10 +8,10 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.lookup.StoredWork;
-import dev.handofffence.internal.lookup.WorkReader;
-import dev.handofffence.internal.operator.Answers;
-import dev.handofffence.internal.operator.UnclearWork;
+import dev.handofffence.internal.operator.AmbiguousWork;
+import dev.handofffence.internal.operator.ReconciliationWriter;
+import dev.handofffence.internal.store.StoredWork;
+import dev.handofffence.internal.store.WorkReader;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +26,16 @@ final class ReconcilerCall {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerCall.class);
 
-  private final Answers answers;
-  private final UnclearWork work;
-  private final Contract<?, ?> contract;
+  private final ReconciliationWriter answers;
+  private final AmbiguousWork work;
+  private final Registration<?, ?> contract;
   private final ReconciliationTally tally;
 
   ReconcilerCall(
-      Answers answers, UnclearWork work, Contract<?, ?> contract, ReconciliationTally tally) {
+      ReconciliationWriter answers,
+      AmbiguousWork work,
+      Registration<?, ?> contract,
+      ReconciliationTally tally) {
     this.answers = answers;
     this.work = work;
     this.contract = contract;
@@ -52,7 +55,7 @@ final class ReconcilerCall {
     }
   }
 
-  private <P, R> void decide(Contract<P, R> asked, CancellationToken cancellation)
+  private <P, R> void decide(Registration<P, R> asked, CancellationToken cancellation)
       throws Exception {
     Evidence<R> answer = ask(asked, cancellation);
     if (answer == null || answer.isUnknown()) {
@@ -67,7 +70,7 @@ final class ReconcilerCall {
     }
   }
 
-  private <P, R> @Nullable Evidence<R> ask(Contract<P, R> asked, CancellationToken cancellation)
+  private <P, R> @Nullable Evidence<R> ask(Registration<P, R> asked, CancellationToken cancellation)
       throws Exception {
     WorkReconciler<P, R> reconciler = asked.reconciler();
     if (reconciler == null) {
@@ -76,7 +79,7 @@ final class ReconcilerCall {
     WorkContract<P, R> definition = asked.definition();
     StoredWork<P, R> asksAbout = work(definition);
     try (CancellationSource patience = CancellationSource.linkedTo(cancellation)) {
-      CancellationToken token = patience.cancelAfter(definition.lease()).token();
+      CancellationToken token = patience.cancelAfter(definition.leaseDuration()).token();
       return reconciler.reconcile(asksAbout, token);
     }
   }

@@ -19,7 +19,7 @@ final class ReconciliationLoop {
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  private final Parts parts;
+  private final WorkerContext parts;
   private final Reconciliations store;
   private final BooleanSupplier mayAsk;
   private final CancellationToken stop;
@@ -28,7 +28,7 @@ final class ReconciliationLoop {
   private final Backoff polling =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15), new SplittableRandom());
 
-  ReconciliationLoop(Parts parts, BooleanSupplier mayAsk, CancellationToken stop) {
+  ReconciliationLoop(WorkerContext parts, BooleanSupplier mayAsk, CancellationToken stop) {
     this.parts = parts;
     this.store = parts.reconciliations();
     this.mayAsk = mayAsk;

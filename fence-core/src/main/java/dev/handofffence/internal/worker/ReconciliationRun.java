@@ -1,12 +1,12 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.operator.Answers;
+import dev.handofffence.internal.operator.AmbiguousWork;
+import dev.handofffence.internal.operator.ReconciliationWriter;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.operator.Reconciliations.Due;
-import dev.handofffence.internal.operator.UnclearWork;
-import dev.handofffence.internal.transaction.StoreConnection;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.List;
@@ -29,12 +29,12 @@ final class ReconciliationRun {
   private static final int BATCH = 50;
   private static final long ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final Parts parts;
+  private final WorkerContext parts;
   private final Reconciliations store;
   private final CancellationToken cancellation;
   private final BooleanSupplier mayAsk;
   private final OpenCount open;
-  private final Answers answers;
+  private final ReconciliationWriter answers;
   private final Set<Due> tried = new HashSet<>();
   private final ReconciliationTally tally = new ReconciliationTally();
   private final long endsAt;
@@ -49,7 +49,7 @@ final class ReconciliationRun {
    * @param open counts the reconcilers that have not returned
    */
   ReconciliationRun(
-      Parts parts,
+      WorkerContext parts,
       Reconciliations store,
       RunLimits pass,
       CancellationToken cancellation,
@@ -60,7 +60,8 @@ final class ReconciliationRun {
     this.cancellation = cancellation;
     this.mayAsk = mayAsk;
     this.open = open;
-    this.answers = new Answers(parts.options().store(), parts.options().runtimeDataSource());
+    this.answers =
+        new ReconciliationWriter(parts.options().store(), parts.options().runtimeDataSource());
     this.endsAt = System.nanoTime() + pass.timeBudget().toNanos();
     this.left = pass.maxItems();
   }
@@ -83,7 +84,7 @@ final class ReconciliationRun {
 
   /** Returns whether anything was found that this pass had not tried. */
   private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
-    List<Due> found = dispatcher.inOneTrip(c -> store.find(c, BATCH));
+    List<Due> found = dispatcher.inOneRoundTrip(c -> store.find(c, BATCH));
     dispatcher.close(); // the next connection may be the last one of the same pool
     boolean isNew = false;
     for (Due due : found) {
@@ -111,25 +112,25 @@ final class ReconciliationRun {
   }
 
   private void take(Due due, StoreConnection runtime) throws SQLException {
-    Optional<UnclearWork> taken = runtime.inOneTrip(c -> store.take(c, due));
+    Optional<AmbiguousWork> taken = runtime.inOneRoundTrip(c -> store.claim(c, due));
     if (taken.isPresent()) {
       ask(taken.get());
     }
   }
 
-  private void ask(UnclearWork work) {
-    Contract<?, ?> contract =
+  private void ask(AmbiguousWork work) {
+    Registration<?, ?> contract =
         parts.options().contracts().find(work.contractName(), work.contractVersion());
     if (contract != null) {
       left--;
       open.begin();
-      parts.questions().begin(work.workId(), contract.definition().lease().toNanos());
+      parts.questions().begin(work.workId(), contract.definition().leaseDuration().toNanos());
       execute(work, new ReconcilerCall(answers, work, contract, tally));
     }
   }
 
   /** The executor is the application's: it may throw anything, also after it has begun. */
-  private void execute(UnclearWork work, ReconcilerCall call) {
+  private void execute(AmbiguousWork work, ReconcilerCall call) {
     AtomicBoolean begun = new AtomicBoolean();
     try {
       parts
@@ -152,7 +153,7 @@ final class ReconciliationRun {
     }
   }
 
-  private void end(UnclearWork work) {
+  private void end(AmbiguousWork work) {
     parts.questions().end(work.workId());
     open.end();
   }

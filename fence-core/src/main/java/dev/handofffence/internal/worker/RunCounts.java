@@ -27,7 +27,7 @@ public record RunCounts(
     implements RunResult {
 
   @Override
-  public int ended() {
+  public int finished() {
     return succeeded + withoutEffect;
   }
 

@@ -3,7 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Handoff;
 import dev.handofffence.HandoffFence;
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.handoff.GuardedSend;
@@ -25,7 +25,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   private final GuardedSend.Attempt sending;
 
   RunningWork(
-      Attempt attempt, P payload, Invocation invocation, Transactions transactions, Events events) {
+      Attempt attempt,
+      P payload,
+      Invocation invocation,
+      TransactionRunner transactions,
+      Events events) {
     this.attempt = attempt;
     this.payload = payload;
     this.invocation = invocation;
@@ -41,7 +45,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   }
 
   @Override
-  public Handoff<Void, R> handOff(Step step) {
+  public Handoff<Void, R> handOff(Callback step) {
     Objects.requireNonNull(step, "step");
     return GuardedSend.of(sending, step);
   }

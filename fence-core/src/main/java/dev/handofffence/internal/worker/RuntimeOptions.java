@@ -1,10 +1,10 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.Transactions;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
-import dev.handofffence.internal.acceptance.AcceptanceLimits;
 import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -20,11 +20,11 @@ record RuntimeOptions(
     DataSource runtimeDataSource,
     DataSource dispatcherDataSource,
     StoreIdentity store,
-    Contracts contracts,
+    Registrations contracts,
     UUID workerId,
     int concurrency,
     Optional<Executor> executor,
-    AcceptanceLimits acceptance,
+    EnqueueLimits acceptance,
     FenceSettings fences,
-    Transactions transactions,
+    TransactionRunner transactions,
     WorkListener listener) {}

@@ -5,8 +5,8 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.internal.acceptance.AcceptanceLimits;
-import dev.handofffence.internal.queue.Core;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.QueueContext;
 import dev.handofffence.internal.queue.StoreQueue;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
@@ -26,20 +26,20 @@ public final class WorkerBuilder implements Worker.Builder {
   private static final int PLACES_PER_PROCESSOR = 4;
   private static final int MOST_PLACES = 1_000;
 
-  private final Core core;
-  private final Map<String, Contract<?, ?>> contracts = new LinkedHashMap<>();
+  private final QueueContext core;
+  private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
   private HostOptions options = HostOptions.standard();
   private DataSource dispatcher;
   private @Nullable UUID workerId;
   private int concurrency;
   private @Nullable Executor executor;
-  private @Nullable SinglePass pass;
+  private @Nullable SingleRun pass;
 
   public WorkerBuilder(WorkQueue queue) {
     if (!(queue instanceof StoreQueue ours)) {
       throw invalid("a queue that WorkQueue.of did not make");
     }
-    this.core = ours.core();
+    this.core = ours.context();
     this.dispatcher = core.database();
     int wanted = PLACES_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
     this.concurrency = PoolSize.fitting(core.database(), Math.min(MOST_PLACES, wanted));
@@ -48,17 +48,17 @@ public final class WorkerBuilder implements Worker.Builder {
   @Override
   public WorkerBuilder register(WorkExecutor<?, ?>... executors) {
     for (WorkExecutor<?, ?> each : executors) {
-      add(Contract.of(each));
+      add(Registration.of(each));
     }
     return this;
   }
 
-  private void add(Contract<?, ?> contract) {
-    if (contract.definition().notifiesEnd() && contract.listener() == null) {
+  private void add(Registration<?, ?> contract) {
+    if (contract.definition().notifiesOnCompletion() && contract.listener() == null) {
       throw invalid(
           "the executor of "
               + contract.definition()
-              + " is no WorkEndListener, but the contract says notifyEnd");
+              + " is no WorkCompletionHandler, but the contract says notifyOnCompletion");
     }
     if (contracts.putIfAbsent(contract.definition().name(), contract) != null) {
       throw invalid("the contract " + contract.definition().name() + " has two executors");
@@ -77,7 +77,7 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   @Override
-  public WorkerBuilder executor(Executor threads) {
+  public WorkerBuilder threadPool(Executor threads) {
     this.executor = Objects.requireNonNull(threads, "threads");
     forgetPass();
     return this;
@@ -101,7 +101,7 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   @Override
-  public WorkerBuilder listen(boolean value) {
+  public WorkerBuilder useNotifications(boolean value) {
     return options(options.toBuilder().listens(value).build());
   }
 
@@ -129,8 +129,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   @Override
-  public BackgroundHost start() {
-    return BackgroundHost.start(parts(), options);
+  public DefaultWorker start() {
+    return DefaultWorker.start(parts(), options);
   }
 
   @Override
@@ -164,9 +164,9 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   /** Each pass goes on with the turns of the one before it. */
-  private synchronized SinglePass pass() {
+  private synchronized SingleRun pass() {
     if (pass == null) {
-      pass = new SinglePass(parts());
+      pass = new SingleRun(parts());
     }
     return pass;
   }
@@ -176,20 +176,20 @@ public final class WorkerBuilder implements Worker.Builder {
     pass = null;
   }
 
-  Parts parts() {
+  WorkerContext parts() {
     if (contracts.isEmpty()) {
       throw invalid("no executor is registered, so there is no Work to look for");
     }
-    return Parts.of(
+    return WorkerContext.of(
         new RuntimeOptions(
             core.database(),
             dispatcher,
             core.store(),
-            new Contracts(contracts.values()),
+            new Registrations(contracts.values()),
             workerId == null ? UUID.randomUUID() : workerId,
             concurrency,
             Optional.ofNullable(executor),
-            AcceptanceLimits.standard(),
+            EnqueueLimits.standard(),
             core.fences(),
             core.transactions(),
             core.listener()));

@@ -12,15 +12,15 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
-import dev.handofffence.internal.identity.StoreIdentity;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.wake.WakeSql;
+import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffFence;
 import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.identity.StoreIdentity;
+import dev.handofffence.internal.store.StoreIdentity;
 
 /** Makes invocations for tests, from inside the package, without a pump. */
 public final class Invocations {

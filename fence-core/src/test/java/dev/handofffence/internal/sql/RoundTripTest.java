@@ -67,8 +67,8 @@ class RoundTripTest {
   void connectionThatPreparesNothing_isObeyed() throws SQLException {
     try (Connection usual = database.runtime().getConnection();
         Connection behindAPooler = database.runtimeWith("prepareThreshold=0").getConnection()) {
-      trip(1).sendAgainAndAgain(usual);
-      trip(1).sendAgainAndAgain(behindAPooler);
+      trip(1).executePrepared(usual);
+      trip(1).executePrepared(behindAPooler);
 
       assertThat(prepared(usual)).isEqualTo(1);
       assertThat(prepared(behindAPooler)).isEqualTo(0);

@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.internal.thread.CancelCourier;
+import dev.handofffence.internal.thread.QueryCanceler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,7 +25,7 @@ class StatementGuardTest {
 
   @Test
   void cancel_isRepeatedUntilTheSectionEnds() throws Exception {
-    StatementGuard guard = new StatementGuard(CancelCourier.INSTANCE);
+    StatementGuard guard = new StatementGuard(QueryCanceler.INSTANCE);
     guard.enter(connection);
     guard.cancel();
 
@@ -62,7 +62,7 @@ class StatementGuardTest {
 
   @Test
   void cancelledGuard_letsNoSectionBegin() {
-    StatementGuard guard = new StatementGuard(CancelCourier.INSTANCE);
+    StatementGuard guard = new StatementGuard(QueryCanceler.INSTANCE);
     guard.cancel();
 
     assertThat(guard.enter(connection)).isFalse();

@@ -7,9 +7,9 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.dispatch.ClaimedWorkFixture;
 import dev.handofffence.internal.dispatch.ContractRow;
-import dev.handofffence.internal.dispatch.Lane;
-import dev.handofffence.internal.dispatch.TakenWorks;
+import dev.handofffence.internal.dispatch.Partition;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -44,9 +44,9 @@ class AttemptTest {
           Body.executor(
               Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
       return new Attempt(
-          TakenWorks.of(new Lane(1, 1, (short) 4), 1, untilItEnds),
+          ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, untilItEnds),
           terms,
-          Contract.of(executor),
+          Registration.of(executor),
           new Engine(store.builder().register(executor).parts(), true, () -> {}, () -> {}),
           TAKEN_AT);
     }

@@ -54,7 +54,7 @@ class LoopTest {
     next.addAll(failures);
     loop.start();
     awaitSteps(failures.size() + 1);
-    HostConditions.until(() -> loop.trouble() == null);
+    WorkerConditions.until(() -> loop.issue() == null);
     assertThat(loop.isSound()).isTrue();
   }
 
@@ -72,9 +72,11 @@ class LoopTest {
   void failure_isKnownUntilAStepSucceeds() {
     Loop failing = failing();
     failing.start();
-    HostConditions.until(() -> failing.trouble() != null);
+    WorkerConditions.until(() -> failing.issue() != null);
     assertThat(failing.isSound()).isFalse();
-    assertThat(failing.trouble()).extracting(Trouble::problem).isEqualTo(Problem.STORE_UNAVAILABLE);
+    assertThat(failing.issue())
+        .extracting(HealthIssue::problem)
+        .isEqualTo(Problem.STORE_UNAVAILABLE);
     failing.stop();
   }
 
@@ -83,12 +85,12 @@ class LoopTest {
   void loopThatWasStopped_isNeitherSlowNorInTrouble() {
     Loop failing = failing();
     failing.start();
-    HostConditions.until(() -> failing.trouble() != null);
+    WorkerConditions.until(() -> failing.issue() != null);
     failing.stop();
     assertThat(failing.join(Duration.ofMinutes(5))).isTrue();
 
     assertThat(failing.nanosInStep()).isZero();
-    assertThat(failing.trouble()).isNull();
+    assertThat(failing.issue()).isNull();
     assertThat(failing.hasDied()).isFalse();
   }
 
@@ -125,6 +127,6 @@ class LoopTest {
   }
 
   private void awaitSteps(int count) {
-    HostConditions.until(() -> steps.get() >= count);
+    WorkerConditions.until(() -> steps.get() >= count);
   }
 }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkEndListener;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.WorkId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -42,10 +42,10 @@ class MissingThreadTest {
   void listenerWithoutAThread_isCalledLater() throws Exception {
     Listening executor = new Listening();
     WorkerBuilder worker = store.builder().register(executor);
-    WorkId work = store.accept(executor.contract());
+    WorkId work = store.enqueue(executor.contract());
     worker.run(RunLimits.of(1));
-    NoticeLoop notices =
-        new NoticeLoop(worker.parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
+    CompletionLoop notices =
+        new CompletionLoop(worker.parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
 
     assertThatThrownBy(notices::tellRest).isInstanceOf(OutOfMemoryError.class);
     notices.tellRest();
@@ -59,7 +59,7 @@ class MissingThreadTest {
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch told = new CountDownLatch(1);
     WorkContract<String, String> definition =
-        Store.definition(ProviderSafety.IDEMPOTENT).lease(Duration.ofSeconds(1));
+        Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofSeconds(1));
     Body<String, String> listening =
         work -> {
           running.countDown();
@@ -67,15 +67,15 @@ class MissingThreadTest {
           told.await();
           return WorkExit.retryBeforeEffect("stopped");
         };
-    WorkId work = store.accept(definition);
-    Parts parts = store.worker(definition, listening).parts();
-    try (BackgroundHost host =
-        BackgroundHost.start(withSignals(parts, failingOnce(parts.signals())), options())) {
-      HostConditions.until(() -> running.getCount() == 0);
+    WorkId work = store.enqueue(definition);
+    WorkerContext parts = store.worker(definition, listening).parts();
+    try (DefaultWorker host =
+        DefaultWorker.start(withSignals(parts, failingOnce(parts.signals())), options())) {
+      WorkerConditions.until(() -> running.getCount() == 0);
 
       store.expireLease(work);
 
-      HostConditions.until(() -> told.getCount() == 0);
+      WorkerConditions.until(() -> told.getCount() == 0);
       assertThat(host.hasStopped()).isFalse();
     }
   }
@@ -97,8 +97,8 @@ class MissingThreadTest {
     };
   }
 
-  private static Parts withSignals(Parts parts, Executor signals) {
-    return new Parts(
+  private static WorkerContext withSignals(WorkerContext parts, Executor signals) {
+    return new WorkerContext(
         parts.options(),
         parts.attempts(),
         parts.questions(),
@@ -111,11 +111,11 @@ class MissingThreadTest {
   }
 
   private static final class Listening
-      implements WorkExecutor<String, String>, WorkEndListener<String, String> {
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
     private final List<UUID> told = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.IDEMPOTENT).notifyEnd();
+        Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
     @Override
     public WorkContract<String, String> contract() {
@@ -128,7 +128,7 @@ class MissingThreadTest {
     }
 
     @Override
-    public void ended(DSLContext tx, Work<String, String> work) {
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
       told.add(work.id());
     }
   }

@@ -10,7 +10,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.identity.WorkId;
+import dev.handofffence.internal.store.WorkId;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -75,7 +75,7 @@ class OlderVersionTest {
                     running -> WorkExit.ambiguous("lost"),
                     (asked, token) -> Evidence.applied("found " + asked.payload())));
     worker.run(PASS);
-    store.change("dispatch", work, "ask_at = clock_timestamp() - interval '1 second'");
+    store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
 
     assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
 
@@ -91,7 +91,7 @@ class OlderVersionTest {
   }
 
   private static WorkId accept(WorkContract<String, ?> old) {
-    return new WorkId(store.queue().acceptNow(old.request(old.name(), "a note")).workId());
+    return new WorkId(store.queue().enqueueAndCommit(old.request(old.name(), "a note")).workId());
   }
 
   private static <R> Work<String, R> find(WorkContract<String, R> contract) {

@@ -25,7 +25,7 @@ sealed interface Fact {
    * @param work the Work that the answer named
    * @param command scope and command id
    */
-  record Accepted(Instant at, UUID work, String command, Duration delay, @Nullable Instant deadline)
+  record Enqueued(Instant at, UUID work, String command, Duration delay, @Nullable Instant deadline)
       implements Fact {}
 
   /** An operator or the application was told that the Work is canceled. */
@@ -60,7 +60,7 @@ sealed interface Fact {
   }
 
   /** A reconciler was asked about the Work. */
-  record Question(Instant at) implements Fact {}
+  record Reconciliation(Instant at) implements Fact {}
 
   /** The store was put back to an earlier state. Its rows of the time between are gone. */
   record Restored(Instant at, Instant stateOf) implements Fact {}
@@ -83,7 +83,7 @@ sealed interface Fact {
    *
    * @param state how the Work had ended
    */
-  record Told(Instant at, String state) implements Fact {}
+  record Callback(Instant at, String state) implements Fact {}
 
   // ---------------------------------------------------------------- what the store says.
 
@@ -95,7 +95,7 @@ sealed interface Fact {
   record Work(Instant at, Contract contract, boolean isForgotten) implements Fact {}
 
   /** The Work failed or was canceled. */
-  record Ended(Instant at, String state) implements Fact {
+  record Finished(Instant at, String state) implements Fact {
 
     boolean isCanceled() {
       return state.equals("canceled");

@@ -1,6 +1,6 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Accepted;
+import dev.handofffence.testing.history.Fact.Enqueued;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class HistoryChecker {
    * @return the broken rules, by Work
    * @throws SQLException if the store cannot be read
    */
-  public static List<Violation> check(DataSource superuser, Book book) throws SQLException {
+  public static List<Violation> check(DataSource superuser, Observations book) throws SQLException {
     HistoryChecker checker = new HistoryChecker();
     try (Connection connection = superuser.getConnection()) {
       connection.setAutoCommit(false);
@@ -65,15 +65,15 @@ public final class HistoryChecker {
 
   /** A Work is told when its command was answered with another Work before. */
   private void shareAnswersToOneCommand() {
-    Map<String, Accepted> first = new HashMap<>();
+    Map<String, Enqueued> first = new HashMap<>();
     works.values().stream()
         .flatMap(List::stream)
-        .flatMap(fact -> fact instanceof Accepted told ? Stream.of(told) : Stream.empty())
-        .sorted(Comparator.comparing(Accepted::at))
+        .flatMap(fact -> fact instanceof Enqueued told ? Stream.of(told) : Stream.empty())
+        .sorted(Comparator.comparing(Enqueued::at))
         .toList()
         .forEach(
             told -> {
-              Accepted earlier = first.putIfAbsent(told.command(), told);
+              Enqueued earlier = first.putIfAbsent(told.command(), told);
               if (earlier != null && !earlier.work().equals(told.work())) {
                 add(told.work(), earlier);
               }

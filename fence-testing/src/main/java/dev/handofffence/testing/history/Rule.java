@@ -1,17 +1,17 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Accepted;
 import dev.handofffence.testing.history.Fact.AtRest;
+import dev.handofffence.testing.history.Fact.Callback;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
-import dev.handofffence.testing.history.Fact.Ended;
+import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Invocation;
 import dev.handofffence.testing.history.Fact.Permit;
-import dev.handofffence.testing.history.Fact.Question;
-import dev.handofffence.testing.history.Fact.Told;
+import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Work;
 import dev.handofffence.testing.history.WorkHistory.Succession;
 import java.time.Instant;
@@ -48,7 +48,7 @@ public enum Rule {
   DISPATCH_ROW_GOES_WITH_THE_END("exists until the Work has ended") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.has(Ended.class) ? work.all(Dispatch.class) : Stream.empty();
+      return work.has(Finished.class) ? work.all(Dispatch.class) : Stream.empty();
     }
   },
 
@@ -70,7 +70,7 @@ public enum Rule {
       return Stream.concat(
               work.all(Permit.class).filter(permit -> !permit.is("no_effect")),
               work.all(Effect.class).filter(effect -> !work.isForgottenSinceTheEnd(effect)))
-          .filter(doubt -> work.has(Ended.class));
+          .filter(doubt -> work.has(Finished.class));
     }
   },
 
@@ -78,7 +78,7 @@ public enum Rule {
   SUCCESS_HAS_ONE_APPLIED_PERMIT("A Work that has succeeded has exactly one `applied` permit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      boolean hasSucceeded = !work.has(Dispatch.class) && !work.has(Ended.class);
+      boolean hasSucceeded = !work.has(Dispatch.class) && !work.has(Finished.class);
       return work.all(Work.class)
           .filter(row -> !row.isForgotten())
           .filter(row -> work.permits("applied").count() != (hasSucceeded ? 1 : 0));
@@ -128,7 +128,7 @@ public enum Rule {
       return Stream.concat(
               work.answers().filter(told -> !work.has(Work.class)),
               work.all(Canceled.class)
-                  .filter(told -> work.all(Ended.class).noneMatch(Ended::isCanceled))
+                  .filter(told -> work.all(Finished.class).noneMatch(Finished::isCanceled))
                   .filter(told -> !work.isDecided(told.at(), Instant.MAX)))
           .filter(told -> !work.isLost(told.at(), told.at()));
     }
@@ -140,7 +140,7 @@ public enum Rule {
   COMMAND_HAS_ONE_WORK("The command id and the idempotency key are each unique in the scope.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Accepted.class)
+      return work.all(Enqueued.class)
           .filter(told -> !told.work().equals(work.id()))
           .filter(told -> !work.isLost(told.at(), told.at()));
     }
@@ -288,7 +288,7 @@ public enum Rule {
   END_IS_TOLD_ONCE("one transaction removes the notice and runs the listener") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      List<Told> told = work.lastTold();
+      List<Callback> told = work.lastTold();
       return Stream.concat(
           told.stream().filter(end -> told.size() > 1 || !end.state().equals(work.state())),
           work.all(Work.class)
@@ -357,7 +357,7 @@ public enum Rule {
       "not before the retry delay and one lease have passed, and never for MANUAL_RESOLUTION") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Question.class).filter(work::isTooSoon);
+      return work.all(Reconciliation.class).filter(work::isTooSoon);
     }
   };
 

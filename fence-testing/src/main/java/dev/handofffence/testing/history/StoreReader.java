@@ -1,15 +1,15 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.Activated;
+import dev.handofffence.testing.history.Fact.Callback;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
-import dev.handofffence.testing.history.Fact.Ended;
 import dev.handofffence.testing.history.Fact.Event;
+import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Lease;
 import dev.handofffence.testing.history.Fact.Permit;
-import dev.handofffence.testing.history.Fact.Told;
 import dev.handofffence.testing.history.Fact.Work;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -37,12 +37,12 @@ final class StoreReader {
 
   private static final String CONTRACTS =
       """
-      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_end,
+      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_on_completion,
              extract(epoch FROM retry_initial) * 1000000 AS retry_initial,
              extract(epoch FROM retry_maximum) * 1000000 AS retry_maximum,
              extract(epoch FROM max_age) * 1000000 AS max_age,
              extract(epoch FROM lease_duration) * 1000000 AS lease_duration,
-             extract(epoch FROM lease_max_lifetime) * 1000000 AS lease_max_lifetime
+             extract(epoch FROM attempt_timeout) * 1000000 AS attempt_timeout
       FROM durable.contract
       """;
   private static final String PERMITS =
@@ -111,8 +111,8 @@ final class StoreReader {
         row.getObject("max_age") == null ? null : micros(row.getLong("max_age")),
         plan(row),
         micros(row.getLong("lease_duration")),
-        micros(row.getLong("lease_max_lifetime")),
-        row.getBoolean("notify_end"));
+        micros(row.getLong("attempt_timeout")),
+        row.getBoolean("notify_on_completion"));
   }
 
   private static List<Duration> plan(ResultSet row) throws SQLException {
@@ -125,9 +125,9 @@ final class StoreReader {
   private void work(ResultSet row) throws SQLException {
     Contract contract =
         Objects.requireNonNull(contracts.get(row.getLong("contract_key")), "a contract");
-    add(row, new Work(time(row, "accepted_at"), contract, row.getObject("payload") == null));
-    if (row.getString("ended") != null) {
-      add(row, new Ended(time(row, "ended_at"), row.getString("ended")));
+    add(row, new Work(time(row, "enqueued_at"), contract, row.getObject("payload") == null));
+    if (row.getString("final_state") != null) {
+      add(row, new Finished(time(row, "finished_at"), row.getString("final_state")));
     }
     Instant disabledAt = timeOrNull(row, "disabled_at");
     if (disabledAt != null) {
@@ -141,7 +141,7 @@ final class StoreReader {
         row.getString("state"),
         row.getInt("epoch_no"),
         row.getInt("lease_generation"),
-        row.getBoolean("in_doubt"),
+        row.getBoolean("ambiguous"),
         timeOrNull(row, "deadline_at"),
         lease(row));
   }
@@ -177,8 +177,8 @@ final class StoreReader {
         time(row, "committed_at"), row.getObject("worker_id", UUID.class), row.getInt("attempt"));
   }
 
-  private static Told told(ResultSet row) throws SQLException {
-    return new Told(time(row, "told_at"), row.getString("state"));
+  private static Callback told(ResultSet row) throws SQLException {
+    return new Callback(time(row, "told_at"), row.getString("state"));
   }
 
   private static Instant time(ResultSet row, String column) throws SQLException {

@@ -1,16 +1,16 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Accepted;
 import dev.handofffence.testing.history.Fact.Activated;
+import dev.handofffence.testing.history.Fact.Callback;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
-import dev.handofffence.testing.history.Fact.Ended;
+import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.Event;
+import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Permit;
-import dev.handofffence.testing.history.Fact.Question;
+import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Restored;
-import dev.handofffence.testing.history.Fact.Told;
 import dev.handofffence.testing.history.Fact.Work;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,8 +56,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Answer to the application's command, if the answer named this Work. */
-  Stream<Accepted> answers() {
-    return all(Accepted.class).filter(told -> told.work().equals(id));
+  Stream<Enqueued> answers() {
+    return all(Enqueued.class).filter(told -> told.work().equals(id));
   }
 
   /** The contract; none when the store does not know the Work. */
@@ -68,14 +68,14 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /** The state in which the Work is. */
   String state() {
     return Stream.concat(
-            all(Dispatch.class).map(Dispatch::state), all(Ended.class).map(Ended::state))
+            all(Dispatch.class).map(Dispatch::state), all(Finished.class).map(Finished::state))
         .findFirst()
         .orElse("succeeded");
   }
 
   /** Answer after the last decision of a person. */
-  List<Told> lastTold() {
-    return all(Told.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
+  List<Callback> lastTold() {
+    return all(Callback.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
   }
 
   boolean isRepeatable() {
@@ -87,7 +87,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
    */
   boolean isPastDeadline(Instant moment) {
     return Stream.concat(
-            all(Dispatch.class).map(Dispatch::deadline), answers().map(Accepted::deadline))
+            all(Dispatch.class).map(Dispatch::deadline), answers().map(Enqueued::deadline))
         .flatMap(Stream::ofNullable)
         .anyMatch(deadline -> !moment.isBefore(deadline));
   }
@@ -113,7 +113,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   private Duration delay(List<Duration> plan, int attempt) {
     return plan.isEmpty()
-        ? answers().map(Accepted::delay).findFirst().orElse(Duration.ZERO)
+        ? answers().map(Enqueued::delay).findFirst().orElse(Duration.ZERO)
         : plan.get(Math.min(attempt, plan.size()) - 1);
   }
 
@@ -138,7 +138,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .filter(restore -> !effect.begunAt().isAfter(restore.at()))
         .filter(restore -> !effect.at().isBefore(restore.stateOf()))
         .anyMatch(
-            restore -> all(Ended.class).allMatch(end -> end.at().isBefore(restore.stateOf())));
+            restore -> all(Finished.class).allMatch(end -> end.at().isBefore(restore.stateOf())));
   }
 
   /** Whether a person or a reconciler decided about the Work in this time. */
@@ -170,7 +170,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Whether a reconciler was asked before the retry delay and one lease had passed, or at all. */
-  boolean isTooSoon(Question question) {
+  boolean isTooSoon(Reconciliation question) {
     return contract()
         .anyMatch(
             contract ->

@@ -17,21 +17,21 @@ import static dev.handofffence.testing.history.Story.succeeded;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.history.Fact.Accepted;
 import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.AtRest;
+import dev.handofffence.testing.history.Fact.Callback;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Invocation;
 import dev.handofffence.testing.history.Fact.Lease;
 import dev.handofffence.testing.history.Fact.Permit;
-import dev.handofffence.testing.history.Fact.Question;
+import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Restored;
-import dev.handofffence.testing.history.Fact.Told;
 import dev.handofffence.testing.history.Fact.Work;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,8 +60,8 @@ class RuleTest {
   static {
     rule(
         Rule.DISPATCH_ROW_HAS_A_WORK,
-        ready("idempotent").without(Work.class).without(Accepted.class),
-        ready("idempotent").without(Accepted.class));
+        ready("idempotent").without(Work.class).without(Enqueued.class),
+        ready("idempotent").without(Enqueued.class));
     rule(
         Rule.PROVIDER_KEY_IS_THE_WORK,
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
@@ -79,7 +79,7 @@ class RuleTest {
     rule(
         Rule.EVERY_WORK_ENDS,
         inDoubt("manual_resolution").and(new AtRest(at(900))),
-        succeeded("manual_resolution").and(new Told(at(70), "succeeded"), new AtRest(at(900))));
+        succeeded("manual_resolution").and(new Callback(at(70), "succeeded"), new AtRest(at(900))));
     rule(
         Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS,
         succeeded("idempotent").and(new Activated(at(30), 2)),
@@ -95,9 +95,9 @@ class RuleTest {
     rule(
         Rule.COMMAND_HAS_ONE_WORK,
         succeeded("idempotent")
-            .and(new Accepted(at(2), OTHER, "tenant/command", Duration.ZERO, null)),
+            .and(new Enqueued(at(2), OTHER, "tenant/command", Duration.ZERO, null)),
         succeeded("idempotent")
-            .and(new Accepted(at(2), WORK, "tenant/command", Duration.ZERO, null)));
+            .and(new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, null)));
     rule(
         Rule.DISABLED_SCOPE_IS_QUIET,
         succeeded("idempotent").and(new Disabled(at(29))),
@@ -148,8 +148,8 @@ class RuleTest {
         succeeded("idempotent").and(deadline(61)));
     rule(
         Rule.END_IS_TOLD_ONCE,
-        ended("failed").and(new Told(at(70), "failed"), new Told(at(80), "failed")),
-        ended("failed").and(new Told(at(70), "failed")));
+        ended("failed").and(new Callback(at(70), "failed"), new Callback(at(80), "failed")),
+        ended("failed").and(new Callback(at(70), "failed")));
     rule(
         Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED,
         inDoubt("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
@@ -172,12 +172,12 @@ class RuleTest {
         succeeded("idempotent").without(Handoff.class).and(new Handoff(at(40), ALICE, 1)));
     rule(
         Rule.RECONCILER_IS_ASKED_IN_TIME,
-        inDoubt("reconcile_before_retry").and(suspended(60), new Question(at(559))),
-        inDoubt("reconcile_before_retry").and(suspended(60), new Question(at(560))));
+        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(559))),
+        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(560))));
   }
 
-  private static Accepted deadline(int millis) {
-    return new Accepted(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
+  private static Enqueued deadline(int millis) {
+    return new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
   }
 
   private static Event suspended(int millis) {
@@ -227,8 +227,8 @@ class RuleTest {
   void ageOfAWork_countsFromWhenItWasDue() {
     Story delayed =
         accepted("idempotent")
-            .without(Accepted.class)
-            .and(new Accepted(at(1), WORK, "tenant/command", Duration.ofSeconds(1), null));
+            .without(Enqueued.class)
+            .and(new Enqueued(at(1), WORK, "tenant/command", Duration.ofSeconds(1), null));
 
     delayed.and(permit(1, 1, "unresolved", 10_999, 11_100));
     assertThat(Rule.TAKEN_IN_TIME.breaches(delayed.history())).isEmpty();
@@ -247,7 +247,8 @@ class RuleTest {
   @Test
   void endThatIsToldAsAnother_isNamed() {
     assertThat(
-            HistoryChecker.violations(ended("failed").and(new Told(at(70), "canceled")).history()))
+            HistoryChecker.violations(
+                ended("failed").and(new Callback(at(70), "canceled")).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.END_IS_TOLD_ONCE);
   }
@@ -258,14 +259,14 @@ class RuleTest {
     Story again =
         ended("failed")
             .and(
-                new Told(at(70), "failed"),
+                new Callback(at(70), "failed"),
                 new Event(at(80), "retry", 1, "ann"),
                 new AtRest(at(900)));
     assertThat(HistoryChecker.violations(again.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.END_IS_TOLD_ONCE);
 
-    assertThat(HistoryChecker.violations(again.and(new Told(at(90), "failed")).history()))
+    assertThat(HistoryChecker.violations(again.and(new Callback(at(90), "failed")).history()))
         .isEmpty();
   }
 

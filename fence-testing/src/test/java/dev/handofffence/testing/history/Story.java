@@ -1,11 +1,11 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Accepted;
 import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
-import dev.handofffence.testing.history.Fact.Ended;
+import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Invocation;
 import dev.handofffence.testing.history.Fact.Lease;
@@ -49,7 +49,7 @@ final class Story {
     return new Story()
         .and(
             new Activated(at(-10), 1),
-            new Accepted(at(1), WORK, "tenant/command", Duration.ZERO, null),
+            new Enqueued(at(1), WORK, "tenant/command", Duration.ZERO, null),
             new Work(at(0), contract, false));
   }
 
@@ -66,7 +66,7 @@ final class Story {
   /** Its only attempt ended without an effect. */
   static Story ended(String state) {
     return accepted("provider_keyed")
-        .and(permit(1, 1, "no_effect", 10, 60), new Ended(at(60), state));
+        .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
   }
 
   /** The Work is suspended after an attempt with an unknown outcome. */

@@ -42,7 +42,7 @@ class SendReceiptTest {
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
       for (String recipient : List.of("ada", "bob")) {
-        queue.in(transaction).accept(SendReceipt.CONTRACT.request(recipient, recipient));
+        queue.in(transaction).enqueue(SendReceipt.CONTRACT.request(recipient, recipient));
       }
       transaction.commit();
     }
@@ -55,7 +55,7 @@ class SendReceiptTest {
 
   @Test
   void receipt_isSentUnlessTheRecipientObjects() {
-    Worker.on(queue)
+    Worker.builder(queue)
         .register(new SendReceipt((key, recipient) -> sent.add(recipient)))
         .runOnce(10, Duration.ofMinutes(5));
 

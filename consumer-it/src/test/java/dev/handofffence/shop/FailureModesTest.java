@@ -1,0 +1,29 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
+
+import dev.handofffence.test.FakeProvider;
+import dev.handofffence.test.FenceTest;
+import dev.handofffence.test.TestWorker;
+import java.util.UUID;
+import org.jooq.DSLContext;
+import org.junit.jupiter.api.Test;
+
+/** The executor of the shop, with everything that can go wrong. */
+@FenceTest
+class FailureModesTest {
+
+  @Test
+  void noWayOut_chargesTwice(TestWorker worker, DSLContext db) {
+    db.execute("insert into customer values (?, true)", CUSTOMER_1);
+    FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
+    worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+
+    worker.verifyFailureModes(
+        () -> {
+          UUID order = UUID.randomUUID();
+          return ChargeCard.CONTRACT.request("order-" + order, new Charge(order, CUSTOMER_1, 1999));
+        },
+        bank);
+  }
+}

@@ -1,0 +1,133 @@
+package dev.handofffence.cli;
+
+import java.util.Map;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGProperty;
+import org.postgresql.ds.PGSimpleDataSource;
+import picocli.CommandLine.Option;
+
+/** Where the database is and who logs in: options and variables as those of psql. */
+final class ConnectionOptions {
+
+  private static final Map<String, PGProperty> VARIABLES =
+      Map.of(
+          "PGSSLMODE", PGProperty.SSL_MODE,
+          "PGSSLROOTCERT", PGProperty.SSL_ROOT_CERT,
+          "PGSSLCERT", PGProperty.SSL_CERT,
+          "PGSSLKEY", PGProperty.SSL_KEY,
+          "PGCONNECT_TIMEOUT", PGProperty.CONNECT_TIMEOUT,
+          "PGOPTIONS", PGProperty.OPTIONS);
+
+  private static final int PORT = 5432;
+
+  private final Map<String, String> environment;
+
+  @Option(
+      names = {"-h", "--host"},
+      paramLabel = "HOST",
+      description = "Server; PGHOST, or localhost.")
+  private @Nullable String host;
+
+  @Option(
+      names = {"-p", "--port"},
+      paramLabel = "PORT",
+      description = "Its port; PGPORT, or 5432.")
+  private @Nullable Integer port;
+
+  @Option(
+      names = {"-U", "--username"},
+      paramLabel = "ROLE",
+      description = "Who logs in; PGUSER, or your name on this machine.")
+  private @Nullable String user;
+
+  @Option(
+      names = {"-d", "--dbname"},
+      paramLabel = "NAME",
+      description = "The database; PGDATABASE, or the name of the role.")
+  private @Nullable String database;
+
+  @Option(
+      names = "--url",
+      paramLabel = "URL",
+      description = "A JDBC URL, as the application has it, instead of all of these.")
+  private @Nullable String url;
+
+  ConnectionOptions(Map<String, String> environment) {
+    this.environment = environment;
+  }
+
+  /** Returns connections of this login. */
+  DataSource dataSource() {
+    return source(Optional.empty());
+  }
+
+  /** Returns connections that act as another role, of which the login must be a member. */
+  DataSource actingAs(String role) {
+    return source(Optional.of(role));
+  }
+
+  /** Returns the same server and database for another login. */
+  String jdbcUrl() {
+    return url != null
+        ? url.replaceFirst("\\?.*", "")
+        : "jdbc:postgresql://" + host() + ":" + port() + "/" + database();
+  }
+
+  String user() {
+    return or(user, "PGUSER", System.getProperty("user.name"));
+  }
+
+  private PGSimpleDataSource source(Optional<String> role) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    if (url != null) {
+      source.setURL(url);
+    } else {
+      source.setServerNames(new String[] {host()});
+      source.setPortNumbers(new int[] {port()});
+      source.setDatabaseName(database());
+      source.setUser(user());
+      for (var variable : VARIABLES.entrySet()) {
+        String value = environment.get(variable.getKey());
+        if (value != null && !value.isEmpty()) {
+          source.setProperty(variable.getValue(), value);
+        }
+      }
+    }
+    if (user != null) {
+      source.setUser(user);
+    }
+    String password = environment.get("PGPASSWORD");
+    if (password != null && source.getPassword() == null) {
+      source.setPassword(password); // without one the driver looks into ~/.pgpass
+    }
+    source.setApplicationName("fence");
+    if (role.isPresent()) {
+      String options = source.getOptions() == null ? "" : source.getOptions() + " ";
+      source.setOptions(options + "-c role=" + role.get());
+    }
+    return source;
+  }
+
+  private String host() {
+    String wanted = or(host, "PGHOST", "localhost");
+    return wanted.startsWith("/") ? "localhost" : wanted; // Java has no sockets of files there
+  }
+
+  private int port() {
+    return port != null ? port : Integer.parseInt(or(null, "PGPORT", String.valueOf(PORT)));
+  }
+
+  private String database() {
+    return or(database, "PGDATABASE", user());
+  }
+
+  private String or(@Nullable String option, String variable, String otherwise) {
+    if (option != null) {
+      return option;
+    }
+    String value = environment.get(variable);
+    return value == null || value.isEmpty() ? otherwise : value;
+  }
+}

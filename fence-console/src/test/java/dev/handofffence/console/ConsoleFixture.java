@@ -1,0 +1,373 @@
+package dev.handofffence.console;
+
+import static dev.handofffence.WorkExit.ambiguous;
+import static dev.handofffence.WorkExit.failedWithoutEffect;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.console.ConsoleUser.Permission;
+import dev.handofffence.store.DatabaseRoles;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+
+/** A store with restricted logins, its console below a base path, and a browser without scripts. */
+final class ConsoleFixture implements AutoCloseable {
+
+  static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  static final String BASE = "/admin/fence";
+  private static final String PASSWORD = "only-for-tests";
+  private static final List<String> SERVICES =
+      List.of("runtime", "dispatcher", "operator", "viewer");
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Pattern FIELD =
+      Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
+
+  private final PostgresServer server = PostgresServer.shared();
+  private final String prefix = "con_" + UUID.randomUUID().toString().substring(0, 8);
+  final String database = server.createDatabase();
+  private final HttpClient browser = HttpClient.newHttpClient();
+  private final ConsoleServer console;
+
+  ConsoleFixture() {
+    SERVICES.forEach(
+        service ->
+            sql("CREATE ROLE %s_%s LOGIN PASSWORD '%s'".formatted(prefix, service, PASSWORD)));
+    WorkStore.of(server.superuser(database))
+        .roles(
+            DatabaseRoles.of(prefix + "_runtime", prefix + "_dispatcher", prefix + "_operator")
+                .viewer(prefix + "_viewer"))
+        .deploy();
+    console = serve(login("operator"));
+  }
+
+  private ConsoleServer serve(DataSource operator) {
+    try {
+      return ConsoleServer.start(
+          FenceConsole.of(operator).viewer(login("viewer")),
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+          BASE,
+          headers -> user(headers.getOrDefault("x-user", "")));
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Serves a console that takes the viewer's login for the operator's. */
+  ConsoleServer serveWithoutRights() {
+    return serve(login("viewer"));
+  }
+
+  private static Optional<ConsoleUser> user(String name) {
+    return switch (name) {
+      case "anna" -> Optional.of(new ConsoleUser(name, Set.of(Permission.OPERATE)));
+      case "olga" ->
+          Optional.of(new ConsoleUser(name, Set.of(Permission.OPERATE, Permission.READ_PAYLOADS)));
+      case "vera" -> Optional.of(ConsoleUser.viewer(name));
+      default -> Optional.empty();
+    };
+  }
+
+  private DataSource login(String service) {
+    return server.dataSource(database, prefix + "_" + service, PASSWORD);
+  }
+
+  /** Accepts a Work and loses the answer of its provider. */
+  UUID inDoubt(String key) {
+    return run(key, "a note", ambiguous("timeout"));
+  }
+
+  UUID failed(String key) {
+    return run(key, "a note", failedWithoutEffect("card_declined"));
+  }
+
+  UUID run(String key, String payload, WorkExit<String> exit) {
+    UUID work = queue().enqueueAndCommit(CHARGE.request(key, payload)).workId();
+    runDue(CHARGE, exit);
+    return work;
+  }
+
+  /** Locks out every worker; Work that was accepted before waits. */
+  void restore() {
+    WorkStore.of(server.superuser(database)).rotateEpoch("olga", "restored the backup");
+  }
+
+  WorkQueue queue() {
+    return WorkQueue.of(server.superuser(database));
+  }
+
+  void runDue(WorkContract<String, String> contract, WorkExit<String> exit) {
+    Worker.builder(queue()).register(new Always(contract, exit)).runOnce(10, Duration.ofMinutes(5));
+  }
+
+  private record Always(WorkContract<String, String> contract, WorkExit<String> exit)
+      implements WorkExecutor<String, String> {
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return exit instanceof WorkExit.Succeeded<String> success
+          ? work.handOff(tx -> true).thenSend(key -> success.result())
+          : exit;
+    }
+  }
+
+  HttpResponse<String> get(String user, String path) {
+    return get(console, user, path);
+  }
+
+  HttpResponse<String> get(ConsoleServer from, String user, String path) {
+    return get(from.address().getPort(), user, path);
+  }
+
+  HttpResponse<String> get(int port, String user, String path) {
+    return send(port, HttpRequest.newBuilder().GET(), user, path);
+  }
+
+  HttpResponse<String> post(String user, String path, Map<String, String> form, String... headers) {
+    return post(console, user, path, form, headers);
+  }
+
+  HttpResponse<String> post(
+      ConsoleServer to, String user, String path, Map<String, String> form, String... headers) {
+    return post(to.address().getPort(), user, path, form, headers);
+  }
+
+  HttpResponse<String> post(
+      int port, String user, String path, Map<String, String> form, String... headers) {
+    String body =
+        form.entrySet().stream()
+            .map(field -> encode(field.getKey()) + "=" + encode(field.getValue()))
+            .collect(Collectors.joining("&"));
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder().POST(HttpRequest.BodyPublishers.ofString(body));
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    return send(port, request, user, path);
+  }
+
+  private HttpResponse<String> send(
+      int port, HttpRequest.Builder request, String user, String path) {
+    URI uri = URI.create("http://localhost:" + port + BASE + path);
+    try {
+      return browser.send(request.uri(uri).header("X-User", user).build(), BodyHandlers.ofString());
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8);
+  }
+
+  /** Returns the hidden fields of a page's form for decisions. */
+  static Map<String, String> form(HttpResponse<String> page) {
+    String body = page.body();
+    int begin = body.indexOf("<form class=\"decide\"");
+    Matcher field =
+        FIELD.matcher(begin < 0 ? "" : body.substring(begin, body.indexOf("</form>", begin)));
+    Map<String, String> fields = new LinkedHashMap<>();
+    while (field.find()) {
+      fields.put(field.group(1), field.group(2).replace("&amp;", "&"));
+    }
+    return fields;
+  }
+
+  /** Makes everything that has happened to Work so far older. */
+  void pass(Duration time) {
+    String shift = " - interval '" + time.toSeconds() + " seconds'";
+    Map<String, List<String>> moments =
+        Map.of(
+            "work", List.of("enqueued_at", "finished_at"),
+            "dispatch", List.of("due_at"),
+            "permit", List.of("granted_at", "settled_at"),
+            "work_event", List.of("recorded_at"));
+    StringBuilder update = new StringBuilder("SET session_replication_role = replica;");
+    moments.forEach(
+        (table, columns) ->
+            update
+                .append(" UPDATE durable.")
+                .append(table)
+                .append(" SET ")
+                .append(
+                    columns.stream()
+                        .map(column -> column + " = " + column + shift)
+                        .collect(Collectors.joining(", ")))
+                .append(';'));
+    sql(update.toString());
+  }
+
+  /** Returns the address of a page. */
+  String url(String path) {
+    return "http://localhost:" + console.address().getPort() + BASE + path;
+  }
+
+  /**
+   * Writes Works that have succeeded, beside one that was accepted. Their indexes are made last,
+   * which takes a third of the time.
+   */
+  void writeSucceeded(int count) {
+    sql(
+        """
+        ALTER TABLE durable.work SET (autovacuum_enabled = off);
+        ALTER TABLE durable.permit SET (autovacuum_enabled = off);
+        CREATE TEMP TABLE keys AS
+            SELECT conrelid::regclass AS of_table, conname AS key, pg_get_constraintdef(oid) AS definition
+            FROM pg_constraint
+            WHERE conrelid IN ('durable.work'::regclass, 'durable.permit'::regclass) AND contype IN ('p', 'u');
+        DO $$
+        DECLARE k record;
+        BEGIN
+            FOR k IN SELECT * FROM keys LOOP
+                EXECUTE format('ALTER TABLE %%s DROP CONSTRAINT %%I', k.of_table, k.key);
+            END LOOP;
+            CREATE TEMP TABLE finished AS
+                SELECT w.scope_key, w.contract_key, w.fingerprint, w.payload, w.enqueued_at, n,
+                    (lpad(to_hex((extract(epoch FROM w.enqueued_at) * 1000)::bigint - %1$d + n), 12, '0')
+                        || '70008000' || lpad(to_hex(n), 12, '0'))::uuid AS work_id
+                FROM (SELECT * FROM durable.work LIMIT 1) AS w, generate_series(1, %1$d) AS n;
+            INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, command_id,
+                    idempotency_key, payload)
+                SELECT enqueued_at, scope_key, contract_key, work_id, fingerprint, work_id, 'finished-' || n, payload
+                FROM finished;
+            INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, state,
+                    work_id, lease_owner)
+                SELECT enqueued_at, enqueued_at, scope_key, 1, 1, 1, 'applied', work_id, work_id
+                FROM finished;
+            FOR k IN SELECT * FROM keys LOOP
+                EXECUTE format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', k.of_table, k.key, k.definition);
+            END LOOP;
+        END $$
+        """
+            .formatted(count));
+  }
+
+  /** Writes Works that no worker could read. */
+  void writeSuspended(int count) {
+    WorkQueue.of(server.superuser(database)).enqueueAndCommit(CHARGE.request("sample", "a note"));
+    sql(
+        """
+        WITH sample AS (DELETE FROM durable.dispatch RETURNING *),
+        works AS (
+            INSERT INTO durable.work (scope_key, contract_key, work_id, fingerprint, command_id, idempotency_key, payload)
+                SELECT scope_key, contract_key, gen_random_uuid(), fingerprint, 'suspended-' || n, 'suspended-' || n,
+                    payload
+                FROM durable.work, generate_series(1, %d) AS n
+            RETURNING work_id)
+        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, epoch_no, state, reason, work_id)
+            SELECT s.due_at, s.scope_key, s.contract_key, s.epoch_no, 'suspended', 'contract_unavailable', w.work_id
+            FROM sample s, works w
+        """
+            .formatted(count));
+  }
+
+  /** Returns once a session waits for a lock. */
+  void awaitLockedSession() {
+    await(() -> sessions("wait_event_type = 'Lock'") > 0);
+  }
+
+  /** Returns a URL with the operator's name and password. */
+  String operatorUrl() {
+    String url = server.jdbcUrl(database);
+    return "%s%suser=%s_operator&password=%s"
+        .formatted(url, url.contains("?") ? "&" : "?", prefix, PASSWORD);
+  }
+
+  Connection connect() throws SQLException {
+    return server.superuser(database).getConnection();
+  }
+
+  /** Returns how many buffers of the library's tables and indexes were asked for until now. */
+  long buffers() {
+    await(() -> sessions("backend_type = 'client backend'") == 0); // they count when they end
+    return Long.parseLong(
+        ask(
+            "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
+                + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
+  }
+
+  private int sessions(String which) {
+    return Integer.parseInt(
+        ask(
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
+                + " AND pid <> pg_backend_pid() AND "
+                + which));
+  }
+
+  private static void await(BooleanSupplier condition) {
+    long endsAt = System.nanoTime() + PATIENCE.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(endsAt - System.nanoTime()).as("nanoseconds left to wait").isPositive();
+    }
+  }
+
+  /** Returns the first value that a query of the superuser answers. */
+  String ask(String query) {
+    try (Connection connection = connect();
+        var statement = connection.createStatement();
+        var row = statement.executeQuery(query)) {
+      row.next();
+      return row.getString(1);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Runs SQL as the superuser. */
+  void sql(String text) {
+    try (Connection connection = connect();
+        var statement = connection.createStatement()) {
+      statement.execute(text);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    console.close();
+    sql("DROP OWNED BY " + roles());
+    sql("DROP ROLE " + roles());
+    server.dropDatabase(database);
+  }
+
+  private String roles() {
+    return SERVICES.stream()
+        .map(service -> prefix + "_" + service)
+        .collect(Collectors.joining(", "));
+  }
+}

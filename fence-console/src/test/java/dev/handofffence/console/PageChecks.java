@@ -1,0 +1,68 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.ColorScheme;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+
+/** What has to hold for every page, in light and dark, on a desk, enlarged, and on a phone. */
+final class PageChecks {
+
+  static final Path PICTURES = Path.of("target/screenshots");
+
+  /** Width 640 is a desk at 200 %, 320 a phone, or a desk at 400 %. */
+  private record View(int width, ColorScheme scheme) {}
+
+  private static final List<View> VIEWS =
+      List.of(
+          new View(1280, ColorScheme.LIGHT),
+          new View(1280, ColorScheme.DARK),
+          new View(640, ColorScheme.DARK),
+          new View(320, ColorScheme.LIGHT));
+
+  private static final int HEIGHT = 640;
+
+  private static final String AXE = axe();
+
+  private static final String FAULTS =
+      """
+      axe.run({resultTypes: ['violations']}).then(found => found.violations.map(
+          fault => fault.help + ': ' + fault.nodes.map(node => node.html).join(' ')))
+      """;
+
+  private PageChecks() {}
+
+  /** Checks a page with axe, and leaves pictures of it to look at. */
+  static void at(Page page, String name) {
+    page.evaluate(AXE);
+    for (View view : VIEWS) {
+      page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(view.scheme()));
+      page.setViewportSize(view.width(), HEIGHT);
+      String shown =
+          name + "-" + view.scheme().name().toLowerCase(Locale.ROOT) + "-" + view.width();
+      assertThat(page.evaluate("document.documentElement.scrollWidth"))
+          .as("width of " + shown)
+          .isEqualTo(view.width());
+      assertThat((List<?>) page.evaluate(FAULTS)).as(shown).isEmpty();
+      page.screenshot(
+          new Page.ScreenshotOptions().setFullPage(true).setPath(PICTURES.resolve(shown + ".png")));
+    }
+  }
+
+  private static String axe() {
+    try (InputStream script = PageChecks.class.getResourceAsStream("/axe.min.js")) {
+      return new String(
+          Objects.requireNonNull(script, "axe.min.js").readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package dev.handofffence.internal.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.SqlFailure;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
+
+/** Applies the migrations with Flyway, which the application brings. */
+final class Migration {
+
+  private Migration() {}
+
+  static void run(DataSource owner, MigrationHistory history) {
+    try {
+      Flyway.configure()
+          .dataSource(owner)
+          .locations(StoreAdministration.MIGRATIONS)
+          .failOnMissingLocations(true)
+          .outputQueryResults(false)
+          .lockRetryCount(600) // one a second: another process may be at it
+          .schemas(history.schema())
+          .table(history.table())
+          // The table may also list the application's migrations, with higher versions.
+          .ignoreMigrationPatterns("*:missing", "*:future")
+          .outOfOrder(!history.equals(MigrationHistory.DEFAULT))
+          .load()
+          .migrate();
+    } catch (NoClassDefFoundError e) {
+      throw new IllegalStateException(
+          "deploy() needs Flyway: add org.flywaydb:flyway-database-postgresql to the application",
+          e);
+    } catch (FlywayException e) {
+      for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+        if (cause instanceof SQLException sql) {
+          throw SqlFailure.ofScript("Migrating the schema", sql);
+        }
+      }
+      throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway refuses the migrations", e);
+    }
+  }
+}

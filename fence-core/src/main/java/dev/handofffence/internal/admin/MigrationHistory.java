@@ -1,0 +1,88 @@
+package dev.handofffence.internal.admin;
+
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.resultQuery;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jooq.Field;
+
+/** The Flyway history table that records the library's migrations. */
+record MigrationHistory(String schema, String table) {
+
+  static final MigrationHistory DEFAULT =
+      new MigrationHistory(StoreAdministration.SCHEMA, StoreAdministration.MIGRATIONS_TABLE);
+
+  /** The description that Flyway derives from the file name of V1. */
+  private static final String FIRST_MIGRATION = "handoff fence store";
+
+  private static final Field<String> SCHEMA = field(name("nspname"), String.class);
+  private static final Field<String> TABLE = field(name("relname"), String.class);
+  private static final Field<String> VERSION = field(name("version"), String.class);
+  private static final Field<String> DESCRIPTION = field(name("description"), String.class);
+
+  /** Tables with Flyway's columns: in the library's schema, or readable and of the same owner. */
+  private static final Statement CANDIDATES =
+      Statement.ofRows(
+          resultQuery(
+                  """
+                  select n.nspname, c.relname
+                  from pg_catalog.pg_class c
+                    join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+                    join pg_catalog.pg_namespace library on library.nspname = 'durable'
+                  where c.relkind = 'r'
+                    and (n.oid = library.oid
+                         or c.relowner = library.nspowner
+                           and pg_catalog.has_schema_privilege(n.oid, 'USAGE')
+                           and pg_catalog.has_table_privilege(c.oid, 'SELECT'))
+                    and 3 = (select count(*) from pg_catalog.pg_attribute a
+                             where a.attrelid = c.oid
+                               and a.attname in ('installed_rank', 'version', 'description'))
+                  order by n.oid <> library.oid, c.oid
+                  """)
+              .coerce(SCHEMA, TABLE));
+
+  /**
+   * Returns the table to migrate with; empty for a store that was created without one, for example
+   * from renumbered copies of the scripts.
+   */
+  static Optional<MigrationHistory> find(DataSource owner) {
+    return OwnerConnection.with(owner, "Finding the Flyway history table", MigrationHistory::find);
+  }
+
+  private static Optional<MigrationHistory> find(Connection connection) throws SQLException {
+    // Read first: a concurrent deployment creates its history table before the store.
+    boolean storeExists = CatalogSql.columns(connection).contains("store.store_id");
+    List<MigrationHistory> candidates =
+        RoundTrip.query(connection, CANDIDATES)
+            .map(row -> new MigrationHistory(row.get(SCHEMA), row.get(TABLE)));
+    for (MigrationHistory candidate : candidates) {
+      if (candidate.listsFirstMigration(connection)) {
+        return Optional.of(candidate);
+      }
+    }
+    // The first migration is still running, has failed, or has not started.
+    return candidates.stream()
+        .filter(candidate -> candidate.schema.equals(DEFAULT.schema))
+        .findFirst()
+        .or(() -> storeExists ? Optional.empty() : Optional.of(DEFAULT));
+  }
+
+  private boolean listsFirstMigration(Connection connection) throws SQLException {
+    Statement query =
+        Statement.ofRows(
+            select(VERSION)
+                .from(name(schema, table))
+                .where(VERSION.eq(inline("1")))
+                .and(DESCRIPTION.eq(inline(FIRST_MIGRATION))));
+    return !RoundTrip.query(connection, query).isEmpty();
+  }
+}

@@ -1,0 +1,61 @@
+package dev.handofffence.internal.jdbc;
+
+import dev.handofffence.TransactionRunner;
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jooq.Configuration;
+import org.jooq.SQLDialect;
+import org.jooq.TransactionalCallable;
+import org.jooq.impl.DataSourceConnectionProvider;
+import org.jooq.impl.DefaultConfiguration;
+
+/** Transactions on a data source, begun and committed by jOOQ. */
+public final class OwnTransactions implements TransactionRunner {
+
+  private final Configuration configuration;
+  private final Configuration untouched;
+
+  public OwnTransactions(DataSource database) {
+    this.configuration =
+        new DefaultConfiguration().set(new ReadCommitted(database)).set(SQLDialect.POSTGRES);
+    this.untouched = configuration.derive(new DataSourceConnectionProvider(database));
+  }
+
+  @Override
+  public <T> T inNewTransaction(TransactionalCallable<T> body) {
+    return configuration.dsl().transactionResult(body);
+  }
+
+  /**
+   * The same without the trip that asks for the isolation level: the body's first statement sets
+   * it.
+   */
+  public <T> T inUntouched(TransactionalCallable<T> body) {
+    return untouched.dsl().transactionResult(body);
+  }
+
+  /**
+   * Some pools hand out connections with another isolation level, and take them back as they are.
+   */
+  private static final class ReadCommitted extends DataSourceConnectionProvider {
+
+    ReadCommitted(DataSource database) {
+      super(database);
+    }
+
+    @Override
+    public Connection acquire() {
+      Connection connection = super.acquire();
+      try {
+        if (connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED) {
+          connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        }
+        return connection;
+      } catch (SQLException | RuntimeException e) {
+        release(connection);
+        throw new IllegalStateException("The isolation level cannot be set", e);
+      }
+    }
+  }
+}

@@ -1,0 +1,17 @@
+package dev.handofffence.internal.queue;
+
+import dev.handofffence.TransactionRunner;
+import dev.handofffence.internal.handoff.FenceSettings;
+import dev.handofffence.internal.operator.Cancellation;
+import dev.handofffence.internal.store.StoreIdentity;
+import javax.sql.DataSource;
+
+/** State that all views of a queue and its workers share. */
+public record QueueContext(
+    StoreIdentity store,
+    DataSource database,
+    TransactionRunner transactions,
+    FenceSettings fences,
+    Listeners listener,
+    Enqueuer acceptance,
+    Cancellation cancellation) {}

@@ -1,0 +1,177 @@
+package dev.handofffence.internal.queue;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+
+import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.sql.ArrayColumn;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jooq.DataType;
+import org.jooq.Table;
+import org.jooq.TableField;
+import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
+
+/** The requests of a trip as a table, in the order in which they are written. */
+final class RequestTable {
+
+  private static final String ALIAS = "request";
+
+  static final ArrayColumn<NewWork, UUID> WORK_ID = column(WORK.WORK_ID, NewWork::id);
+  static final ArrayColumn<NewWork, Long> SCOPE_KEY = column(WORK.SCOPE_KEY, NewWork::scopeKey);
+  static final ArrayColumn<NewWork, Long> CONTRACT_KEY =
+      column(WORK.CONTRACT_KEY, work -> work.contract().key());
+  static final ArrayColumn<NewWork, byte[]> FINGERPRINT =
+      column(WORK.FINGERPRINT, NewWork::fingerprint);
+  static final ArrayColumn<NewWork, String> COMMAND_ID =
+      column(WORK.COMMAND_ID, work -> work.request().commandId());
+  static final ArrayColumn<NewWork, String> IDEMPOTENCY_KEY =
+      column(WORK.IDEMPOTENCY_KEY, work -> work.request().key());
+  static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
+
+  // Null for a request that has the usual value: most trips send empty arrays for these.
+  static final ArrayColumn<NewWork, Integer> RANK =
+      column("rank", SQLDataType.INTEGER, work -> rank(work.request()));
+  static final ArrayColumn<NewWork, Long> DELAY =
+      length("delay", work -> work.request().delay().isZero() ? null : work.request().delay());
+  static final ArrayColumn<NewWork, Instant> DEADLINE =
+      column(DISPATCH.DEADLINE_AT, work -> deadline(work.request()));
+  static final ArrayColumn<NewWork, Boolean> NOTIFY_ON_COMPLETION =
+      column(
+          DISPATCH.NOTIFY_ON_COMPLETION,
+          work -> work.contract().notifiesOnCompletion() ? true : null);
+
+  /** As text: SQL has no arrays of arrays of different lengths. */
+  static final ArrayColumn<NewWork, String> HEADERS =
+      column("headers", SQLDataType.CLOB, work -> headers(work.request().headers()));
+
+  static final ArrayColumn<NewWork, Long> MAX_AGE =
+      length("max_age", work -> work.contract().maxAge());
+
+  static final ArrayColumn<NewWork, String> SCOPE_ID =
+      column(SCOPE.SCOPE_ID, work -> work.scope().value());
+  static final ArrayColumn<NewWork, String> CONTRACT_NAME =
+      column(CONTRACT.NAME, work -> work.contract().name());
+  static final ArrayColumn<NewWork, String> CONTRACT_VERSION =
+      column(CONTRACT.VERSION, work -> work.contract().version());
+  static final ArrayColumn<NewWork, String> PAYLOAD_FORMAT =
+      column(CONTRACT.PAYLOAD_FORMAT, work -> work.contract().payloadFormat());
+  static final ArrayColumn<NewWork, String> RESULT_FORMAT =
+      column(CONTRACT.RESULT_FORMAT, work -> work.contract().resultFormat());
+  static final ArrayColumn<NewWork, String> PROVIDER_SAFETY =
+      column("provider_safety", SQLDataType.CLOB, work -> work.contract().providerSafety());
+  static final ArrayColumn<NewWork, Integer> MAX_ATTEMPTS =
+      column(CONTRACT.MAX_ATTEMPTS, work -> work.contract().maxAttempts());
+  static final ArrayColumn<NewWork, Long> RETRY_INITIAL =
+      length("retry_initial", work -> work.contract().retry().initialDelay());
+  static final ArrayColumn<NewWork, Long> RETRY_MAXIMUM =
+      length("retry_maximum", work -> work.contract().retry().maxDelay());
+  static final ArrayColumn<NewWork, Long> LEASE_DURATION =
+      length("lease_duration", work -> work.contract().lease());
+  static final ArrayColumn<NewWork, Long> ATTEMPT_TIMEOUT =
+      length("attempt_timeout", work -> work.contract().timeout());
+
+  /** As text too. */
+  static final ArrayColumn<NewWork, String> ATTEMPT_OFFSETS =
+      column("attempt_offsets", SQLDataType.CLOB, work -> offsets(work.contract()));
+
+  static final List<ArrayColumn<NewWork, ?>> WORKS =
+      List.of(
+          WORK_ID,
+          SCOPE_KEY,
+          CONTRACT_KEY,
+          FINGERPRINT,
+          COMMAND_ID,
+          IDEMPOTENCY_KEY,
+          PAYLOAD,
+          RANK,
+          DELAY,
+          DEADLINE,
+          MAX_AGE,
+          NOTIFY_ON_COMPLETION,
+          HEADERS);
+
+  /** Columns that tell one request from another, so that payloads are not sent again. */
+  static final List<ArrayColumn<NewWork, ?>> IDENTITIES =
+      List.of(WORK_ID, SCOPE_KEY, COMMAND_ID, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE);
+
+  static final List<ArrayColumn<NewWork, ?>> SCOPES = List.of(SCOPE_KEY, SCOPE_ID);
+
+  static final List<ArrayColumn<NewWork, ?>> CONTRACTS =
+      List.of(
+          CONTRACT_KEY,
+          CONTRACT_NAME,
+          CONTRACT_VERSION,
+          PAYLOAD_FORMAT,
+          RESULT_FORMAT,
+          PROVIDER_SAFETY,
+          MAX_ATTEMPTS,
+          RETRY_INITIAL,
+          RETRY_MAXIMUM,
+          MAX_AGE,
+          ATTEMPT_OFFSETS,
+          LEASE_DURATION,
+          ATTEMPT_TIMEOUT,
+          NOTIFY_ON_COMPLETION);
+
+  static final List<ArrayColumn<NewWork, ?>> ALL =
+      Stream.of(WORKS, SCOPES, CONTRACTS).flatMap(List::stream).distinct().toList();
+
+  private RequestTable() {}
+
+  static Table<?> of(List<ArrayColumn<NewWork, ?>> columns) {
+    return ArrayColumn.rows(ALIAS, columns);
+  }
+
+  private static <T> ArrayColumn<NewWork, T> column(
+      TableField<?, T> field, Function<NewWork, ? extends @Nullable T> value) {
+    return column(field.getName(), field.getDataType(), value);
+  }
+
+  private static <T> ArrayColumn<NewWork, T> column(
+      String name, DataType<T> type, Function<NewWork, ? extends @Nullable T> value) {
+    return ArrayColumn.of(ALIAS, name, type, value);
+  }
+
+  private static ArrayColumn<NewWork, Long> length(
+      String name, Function<NewWork, @Nullable Duration> value) {
+    return column(name, SQLDataType.BIGINT, work -> ArrayColumn.micros(value.apply(work)));
+  }
+
+  /** Nine less the priority, as {@code dispatch} has it. */
+  private static @Nullable Integer rank(WorkRequest<?, ?> request) {
+    return request.priority() == WorkRequest.DEFAULT_PRIORITY ? null : 9 - request.priority();
+  }
+
+  private static @Nullable Instant deadline(WorkRequest<?, ?> request) {
+    return request.deadline().map(d -> d.truncatedTo(ChronoUnit.MICROS)).orElse(null);
+  }
+
+  /** Returns names and values in turns, in the form of an array of texts; null for none. */
+  private static @Nullable String headers(Map<String, String> headers) {
+    return headers.isEmpty()
+        ? null
+        : headers.entrySet().stream()
+            .flatMap(header -> Stream.of(header.getKey(), header.getValue()))
+            .map(text -> '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"')
+            .collect(Collectors.joining(",", "{", "}"));
+  }
+
+  private static @Nullable String offsets(ContractTerms contract) {
+    return contract.attemptOffsets().isEmpty()
+        ? null
+        : contract.attemptOffsets().stream()
+            .map(offset -> String.valueOf(ArrayColumn.micros(offset)))
+            .collect(Collectors.joining(",", "{", "}"));
+  }
+}

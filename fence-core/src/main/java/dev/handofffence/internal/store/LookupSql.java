@@ -1,0 +1,148 @@
+package dev.handofffence.internal.store;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Record;
+import org.jooq.Select;
+import org.jooq.SelectConditionStep;
+import org.jooq.impl.SQLDataType;
+
+/** Reads one Work with its payload, its result and the reason why it waits or has failed. */
+public final class LookupSql {
+
+  /** Keeps the caller's scope setting while another one is in its place. */
+  private static final String CALLERS_SCOPES = "durable.callers_scopes";
+
+  /** The same for the setting that makes PostgreSQL use an index while a table is small. */
+  private static final String CALLERS_SEQSCAN = "durable.callers_seqscan";
+
+  private static final String SEQSCAN = "enable_seqscan";
+
+  private static final Field<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  private static final Field<String> KEY = param("key", SQLDataType.VARCHAR);
+
+  public static final Field<byte[]> RESULT =
+      field(
+              ofPermits(PERMIT.RESULT)
+                  .and(PERMIT.STATE.eq(inline(PermitState.applied)))
+                  .orderBy(PERMIT.LEASE_GENERATION.desc())
+                  .limit(inline(1)))
+          .as("result");
+
+  static final Field<String> CODE =
+      coalesce(
+              WORK_STATE.CODE,
+              WORK_STATE.REASON,
+              field(
+                  ofPermits(PERMIT.CODE)
+                      .and(PERMIT.CODE.isNotNull())
+                      .orderBy(PERMIT.LEASE_GENERATION.desc())
+                      .limit(inline(1))))
+          .as("code");
+
+  private static final Script BY_KEY =
+      Script.of(
+          Statement.of(
+              select(
+                  SessionSettings.setLocally(
+                      CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
+                  SessionSettings.setLocally(CALLERS_SEQSCAN, SessionSettings.setting(SEQSCAN)),
+                  SessionSettings.setLocally(SEQSCAN, inline("off")),
+                  SessionSettings.setLocally(
+                      StoreSql.SCOPES,
+                      field(
+                          "{0} || {1} || {2}",
+                          SQLDataType.VARCHAR, inline("{"), SCOPE_KEY, inline("}"))))),
+          Statement.ofRows(
+              of(
+                  WORK.SCOPE_KEY
+                      .eq(SCOPE_KEY)
+                      .and(WORK.WORK_ID.eq(idOf(KEY)))
+                      .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
+                      .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY))
+                      .and(CONTRACT.NAME.eq(param("contract", SQLDataType.VARCHAR))))),
+          Statement.of(
+              select(
+                  SessionSettings.setLocally(
+                      StoreSql.SCOPES, SessionSettings.ownSetting(CALLERS_SCOPES)),
+                  SessionSettings.setLocally(
+                      SEQSCAN, SessionSettings.ownSetting(CALLERS_SEQSCAN)))));
+
+  private LookupSql() {}
+
+  /**
+   * Finds the id by the key. While a tenant has few Works, all indexes that begin with the scope
+   * cost the same, and a plan that is kept would later read all Work of the tenant: only the right
+   * one gives this order. With key and id each index of the other tables leads to one row.
+   */
+  private static Field<UUID> idOf(Field<String> key) {
+    return field(
+        select(WORK.WORK_ID)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK.IDEMPOTENCY_KEY.between(key, key))
+            .orderBy(WORK.IDEMPOTENCY_KEY)
+            .limit(inline(1)));
+  }
+
+  /** Selects Works; the transaction must have named their scope. */
+  public static Select<Record> of(Condition which) {
+    return select(
+            WORK_STATE.WORK_ID,
+            SCOPE.SCOPE_ID,
+            WORK.IDEMPOTENCY_KEY,
+            WORK.PAYLOAD,
+            WORK.HEADERS,
+            WORK_STATE.STATE,
+            WORK_STATE.ATTEMPT,
+            WORK_STATE.DUE_AT)
+        .select(CONTRACT.VERSION, CONTRACT.PAYLOAD_FORMAT, CONTRACT.RESULT_FORMAT, RESULT, CODE)
+        .from(WORK)
+        .join(WORK_STATE)
+        .on(WORK_STATE.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+        .and(WORK_STATE.WORK_ID.eq(WORK.WORK_ID))
+        .join(CONTRACT)
+        .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+        .join(SCOPE)
+        .on(SCOPE.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+        .where(which);
+  }
+
+  /** Finds the Work with a key; leaves the transaction's settings as they were. */
+  public static Optional<Row> find(
+      Connection connection, long scopeKey, String key, String contract) throws SQLException {
+    Binds binds = new Binds().set("scope_key", scopeKey).set("key", key).set("contract", contract);
+    Rows found = new RoundTrip().add(BY_KEY, binds).send(connection, null).get(0);
+    return found.stream().findAny();
+  }
+
+  private static <T> SelectConditionStep<org.jooq.Record1<T>> ofPermits(Field<T> column) {
+    return select(column)
+        .from(PERMIT)
+        .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+        .and(PERMIT.WORK_ID.eq(WORK.WORK_ID));
+  }
+}

@@ -1,0 +1,19 @@
+package dev.handofffence.internal.store;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Key of a scope: the first eight bytes of the SHA-256 of its name, as {@code durable.scope_key}
+ * computes it. It is also the key of the scope's advisory lock.
+ */
+public final class ScopeKey {
+
+  private ScopeKey() {}
+
+  /** Returns the key, which is the same in every store. */
+  public static long of(ScopeId scope) {
+    byte[] name = scope.value().getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.wrap(CanonicalDigest.sha256().digest(name)).getLong();
+  }
+}

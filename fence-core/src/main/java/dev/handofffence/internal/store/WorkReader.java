@@ -1,0 +1,93 @@
+package dev.handofffence.internal.store;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Headers;
+import dev.handofffence.internal.sql.Row;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Turns rows and bytes into what the application's contract promises. */
+public final class WorkReader {
+
+  private WorkReader() {}
+
+  /**
+   * Reads a row of {@link LookupSql#of}.
+   *
+   * @throws FenceException DUR109 when this version of the contract cannot read it
+   */
+  public static <P, R> StoredWork<P, R> read(WorkContract<P, R> contract, Row row) {
+    WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
+    return new StoredWork<>(
+        row.get(WORK_STATE.WORK_ID),
+        row.get(SCOPE.SCOPE_ID),
+        row.get(WORK.IDEMPOTENCY_KEY),
+        payload(
+            contract,
+            row.get(CONTRACT.VERSION),
+            row.get(CONTRACT.PAYLOAD_FORMAT),
+            row.get(WORK.PAYLOAD)),
+        state,
+        result(contract, row.get(CONTRACT.RESULT_FORMAT), row.get(LookupSql.RESULT)),
+        Optional.ofNullable(row.get(LookupSql.CODE)).filter(code -> state != WorkState.SUCCEEDED),
+        row.get(WORK_STATE.ATTEMPT),
+        Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> state == WorkState.READY),
+        Headers.of(row.get(WORK.HEADERS)));
+  }
+
+  /**
+   * Decodes a payload that was accepted with some version of the contract.
+   *
+   * @throws FenceException DUR109 when this version of the contract cannot read it
+   */
+  public static <P> P payload(
+      WorkContract<P, ?> contract, String version, String format, byte[] payload) {
+    PayloadCodec<P> codec =
+        codec(contract, version)
+            .filter(reads -> reads.format().equals(format))
+            .orElseThrow(() -> unreadable("version " + version + " in format " + format, null));
+    return decoded(codec, payload);
+  }
+
+  /** Returns what reads payloads of a version; empty when the contract has no such version. */
+  public static <P> Optional<PayloadCodec<P>> codec(WorkContract<P, ?> contract, String version) {
+    try {
+      return contract.payloadCodec(Integer.parseInt(version));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static <R> Optional<R> result(
+      WorkContract<?, R> contract, String format, byte @Nullable [] result) {
+    if (result == null || !contract.hasResult()) {
+      return Optional.empty();
+    } else if (!contract.resultCodec().format().equals(format)) {
+      throw unreadable("a result in format " + format, null);
+    }
+    return Optional.of(decoded(contract.resultCodec(), result));
+  }
+
+  private static <T> T decoded(PayloadCodec<T> codec, byte[] bytes) {
+    try {
+      return Objects.requireNonNull(codec.decode(bytes), "value");
+    } catch (Exception e) {
+      throw unreadable("its codec failed", e);
+    }
+  }
+
+  private static FenceException unreadable(String observed, @Nullable Throwable cause) {
+    return new FenceException(Problem.CONTRACT_UNAVAILABLE, observed, cause);
+  }
+}

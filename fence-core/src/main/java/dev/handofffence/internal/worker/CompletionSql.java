@@ -1,0 +1,149 @@
+package dev.handofffence.internal.worker;
+
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DUE_COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.column;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.concat;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.update;
+
+import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreSql;
+import java.time.Instant;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** The statements about notices. */
+final class CompletionSql {
+
+  private static final Field<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  private static final Field<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  private static final Field<Integer> REVISION = param("revision", SQLDataType.INTEGER);
+
+  /** Doublings of a second after which the pause stays as it is: a quarter of an hour. */
+  private static final int MOST_DOUBLINGS = 10;
+
+  /** Finds notices of some contracts that are due, in every scope. For the dispatcher. */
+  static final Script FIND = Script.of(find());
+
+  /**
+   * Removes a notice with those of earlier ends, and reads its Work. The lock on the Work keeps two
+   * transactions from telling of it at a time, and an earlier end from being told after a later
+   * one.
+   */
+  static final Script TAKE =
+      Script.of(
+          Statement.of(
+              select(
+                  StoreSql.EPOCH_LOCK,
+                  SessionSettings.setLocally(
+                      StoreSql.SCOPES, field("'{' || {0} || '}'", SQLDataType.VARCHAR, SCOPE_KEY)),
+                  StoreSql.LIMIT_IDLE_TIME)),
+          StoreSql.READ,
+          Statement.ofRows(
+              deleteFrom(COMPLETION_EVENT)
+                  .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+                  .and(
+                      COMPLETION_EVENT.WORK_ID.in(
+                          select(WORK.WORK_ID)
+                              .from(WORK)
+                              .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                              .and(WORK.WORK_ID.eq(WORK_ID))
+                              .forNoKeyUpdate()
+                              .skipLocked()))
+                  .and(COMPLETION_EVENT.REVISION.le(REVISION))
+                  .returning(COMPLETION_EVENT.WORK_ID)),
+          Statement.ofRows(
+              LookupSql.of(
+                  WORK.SCOPE_KEY
+                      .eq(SCOPE_KEY)
+                      .and(WORK.WORK_ID.eq(WORK_ID))
+                      // It has ended again since: the later notice tells of it.
+                      .and(
+                          JooqCompat.notExists(
+                              selectOne()
+                                  .from(COMPLETION_EVENT)
+                                  .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+                                  .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
+                                  .and(COMPLETION_EVENT.REVISION.gt(REVISION)))))));
+
+  /** Puts a notice off after the application could not be told. */
+  static final Script PUT_OFF =
+      Script.of(
+          Statement.of(
+              select(
+                  SessionSettings.setLocally(
+                      StoreSql.SCOPES,
+                      field("'{' || {0} || '}'", SQLDataType.VARCHAR, SCOPE_KEY)))),
+          Statement.of(
+              update(COMPLETION_EVENT)
+                  .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.plus(inline(1)))
+                  .set(COMPLETION_EVENT.DUE_AT, nextTry())
+                  .set(COMPLETION_EVENT.CODE, param("code", SQLDataType.VARCHAR))
+                  .where(isIt())));
+
+  private CompletionSql() {}
+
+  private static Statement find() {
+    Table<?> due =
+        select(
+                DUE_COMPLETION_EVENT.SCOPE_KEY,
+                DUE_COMPLETION_EVENT.WORK_ID,
+                DUE_COMPLETION_EVENT.REVISION,
+                DUE_COMPLETION_EVENT.CONTRACT_KEY,
+                DUE_COMPLETION_EVENT.DUE_AT)
+            .from(DUE_COMPLETION_EVENT)
+            .where(DUE_COMPLETION_EVENT.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
+            .and(
+                DUE_COMPLETION_EVENT.DUE_AT.le(
+                    SessionSettings.function("now", SQLDataType.INSTANT)))
+            .orderBy(DUE_COMPLETION_EVENT.DUE_AT)
+            .limit(param("limit", SQLDataType.INTEGER))
+            .asTable("due");
+    return Statement.ofRows(
+        select(
+                column("due", DUE_COMPLETION_EVENT.SCOPE_KEY),
+                column("due", DUE_COMPLETION_EVENT.WORK_ID),
+                column("due", DUE_COMPLETION_EVENT.REVISION),
+                column("due", DUE_COMPLETION_EVENT.CONTRACT_KEY))
+            .from(CONTRACT, lateral(due))
+            .where(
+                concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION)
+                    .eq(any(param("contracts", SQLDataType.VARCHAR.array()))))
+            .orderBy(column("due", DUE_COMPLETION_EVENT.DUE_AT))
+            .limit(param("limit", SQLDataType.INTEGER)));
+  }
+
+  private static Condition isIt() {
+    return COMPLETION_EVENT
+        .SCOPE_KEY
+        .eq(SCOPE_KEY)
+        .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
+        .and(COMPLETION_EVENT.REVISION.eq(REVISION));
+  }
+
+  private static Field<Instant> nextTry() {
+    return field(
+        "{0} + least(power(2, {1}), 900) * interval '1 second'",
+        SQLDataType.INSTANT,
+        SessionSettings.clock(),
+        least(COMPLETION_EVENT.ATTEMPTS, inline(MOST_DOUBLINGS)));
+  }
+}

@@ -1,0 +1,15 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.Problem;
+import dev.handofffence.worker.WorkerHealth;
+import java.util.Optional;
+
+/** How a host is. */
+record HealthSnapshot(
+    State state,
+    Optional<Problem> problem,
+    Optional<String> detail,
+    int running,
+    int concurrency,
+    int stuck)
+    implements WorkerHealth {}

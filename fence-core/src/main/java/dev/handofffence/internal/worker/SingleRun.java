@@ -1,0 +1,137 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.FailureKind;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.worker.Claimer.Found;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs single passes on the caller's thread, each with an engine of its own. */
+final class SingleRun {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SingleRun.class);
+
+  private static final Duration LONGEST_END = Duration.ofSeconds(5);
+
+  /** A pass waits for listeners as it waits for executors. */
+  private static final Duration FOREVER = Duration.ofDays(365);
+
+  private final WorkerContext parts;
+
+  /** Each pass goes on with the turns of the one before it, unless that still runs. */
+  private final AtomicReference<@Nullable FairScheduler> turns = new AtomicReference<>();
+
+  SingleRun(WorkerContext parts) {
+    this.parts = parts;
+  }
+
+  RunCounts run(RunLimits pass) {
+    return run(pass, CancellationToken.none());
+  }
+
+  RunCounts run(RunLimits pass, CancellationToken cancellation) {
+    Objects.requireNonNull(pass, "pass");
+    Objects.requireNonNull(cancellation, "cancellation");
+    FairScheduler last = turns.getAndSet(null);
+    FairScheduler own = last == null ? new FairScheduler(System::nanoTime) : last;
+    Engine engine = new Engine(parts, false, () -> {}, () -> {});
+    CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
+    try {
+      takeAll(new Claimer(engine, own), engine, pass, cancellation);
+    } catch (SQLException | UnusableStoreException e) {
+      engine.tally().stopped(problemOf("A pass of the pump", e));
+    } finally {
+      turns.set(own);
+      engine.tally().open().awaitNone();
+      registration.close();
+      engine.endTaking();
+      engine.stop(LONGEST_END);
+    }
+    return engine.tally().result();
+  }
+
+  private static void takeAll(
+      Claimer taker, Engine engine, RunLimits pass, CancellationToken cancellation)
+      throws SQLException {
+    long endsAt = System.nanoTime() + pass.timeBudget().toNanos();
+    engine.open();
+    Found found = Found.WORK;
+    for (int left = pass.maxItems();
+        left > 0 && found != Found.NOTHING && goesOn(engine, cancellation, endsAt);
+        left = pass.maxItems() - engine.tally().allTaken()) {
+      found = taker.claim(left);
+      if (found == Found.NO_ROOM) {
+        taker.awaitRoom();
+      }
+    }
+  }
+
+  private static boolean goesOn(Engine engine, CancellationToken cancellation, long endsAt) {
+    engine.trouble().ifPresent(trouble -> engine.tally().stopped(trouble.problem()));
+    return !engine.tally().isStopped()
+        && !cancellation.isCancelled()
+        && endsAt - System.nanoTime() > 0;
+  }
+
+  ReconciliationResult reconcile(RunLimits pass) {
+    return reconcile(pass, CancellationToken.none());
+  }
+
+  ReconciliationResult reconcile(RunLimits pass, CancellationToken cancellation) {
+    Objects.requireNonNull(pass, "pass");
+    Objects.requireNonNull(cancellation, "cancellation");
+    OpenCount open = new OpenCount();
+    ReconciliationRun run =
+        new ReconciliationRun(parts, parts.reconciliations(), pass, cancellation, () -> true, open);
+    try {
+      run.start();
+    } catch (SQLException | UnusableStoreException e) {
+      run.tally().stopped(problemOf("A pass over suspended Work", e));
+    } finally {
+      open.awaitNone();
+    }
+    return run.tally().result();
+  }
+
+  /**
+   * Asks reconcilers and tells of ends.
+   *
+   * @return why that stopped; empty when it did not
+   */
+  Optional<Problem> settleRest(RunLimits limits) {
+    Optional<Problem> problem = reconcile(limits, CancellationToken.none()).stoppedBy();
+    if (problem.isPresent()) {
+      return problem;
+    }
+    long endsAt = System.nanoTime() + limits.timeBudget().toNanos();
+    CompletionLoop notices =
+        new CompletionLoop(parts, () -> endsAt - System.nanoTime() > 0, Runnable::run, FOREVER);
+    try {
+      notices.tellRest();
+      return Optional.empty();
+    } catch (SQLException | UnusableStoreException e) {
+      return Optional.of(problemOf("Telling of ends", e));
+    } finally {
+      notices.end();
+    }
+  }
+
+  /** A failure that is none of the store's condition is the caller's to see. */
+  private static Problem problemOf(String operation, Exception failure) {
+    if (failure instanceof SQLException sql && FailureKind.of(sql) == FailureKind.OTHER) {
+      throw SqlFailure.ofStatement(operation, sql);
+    }
+    HealthIssue trouble = HealthIssue.of(failure);
+    LOG.warn("{} stops: {}", operation, trouble.text());
+    return trouble.problem();
+  }
+}

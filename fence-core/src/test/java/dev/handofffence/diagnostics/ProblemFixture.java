@@ -1,0 +1,414 @@
+package dev.handofffence.diagnostics;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.HandoffFence;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.admin.EpochChange;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.HostOptions;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** What an application, an operator or a deployer does to get each problem. */
+final class ProblemFixture implements AutoCloseable {
+
+  private static final ScopeId SCOPE = ScopeId.of("shop-1");
+  private static final WorkContract<String, String> SEND =
+      Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+
+  private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  private final DurableDatabase database = DurableDatabase.create();
+
+  Problem oversizedPayload() {
+    String payload = "x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1);
+    return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", payload)));
+  }
+
+  Problem acceptanceWithoutATransaction() throws SQLException {
+    try (Connection autocommit = database.runtime().getConnection()) {
+      return thrownBy(() -> queue().in(autocommit).enqueue(SEND.request("c", "a note")));
+    }
+  }
+
+  Problem sameCommandWithAnotherContent() {
+    accept();
+    return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "another note")));
+  }
+
+  Problem databaseThatDoesNotExist() {
+    PGSimpleDataSource nowhere = (PGSimpleDataSource) database.runtime();
+    nowhere.setDatabaseName("there_is_no_such_database");
+    return thrownBy(() -> StoreAdministration.of(nowhere).status());
+  }
+
+  Problem acceptanceInADisabledScope() {
+    accept();
+    operator().disableScope(SCOPE.value(), TICKET);
+    return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c-2", "a note")));
+  }
+
+  Problem rotationOfAnInactiveEpoch() {
+    return refused(
+        StoreAdministration.of(database.owner())
+            .rotateEpoch(
+                UUID.randomUUID(), EpochChange.of(UUID.randomUUID(), "dora", "a mistake")));
+  }
+
+  Problem acceptanceInAnotherStore() {
+    WorkQueue other = queue(StoreIdentity.of(UUID.randomUUID(), database.store().epoch()));
+    return thrownBy(() -> other.enqueueAndCommit(SEND.request("c", "a note")));
+  }
+
+  Problem acceptanceAfterItsDeadline() {
+    WorkRequest<String, String> late =
+        SEND.request("c", "a note").deadline(Instant.EPOCH.plusSeconds(1));
+    return thrownBy(() -> queue().enqueueAndCommit(late));
+  }
+
+  /** After nine others could not either. */
+  Problem suspendedByACodecThatThrows() {
+    WorkId work = accept();
+    change("dispatch", "decode_failure_count = 9");
+    PayloadCodec<String> unable =
+        PayloadCodecs.upgraded(
+            PayloadCodecs.text(),
+            payload -> {
+              throw new IllegalStateException("no such note");
+            });
+    WorkContract<String, String> deployed =
+        WorkContract.of(SEND.name(), unable, PayloadCodecs.text(), SEND.providerSafety());
+    worker(Body.executor(deployed, sending())).run(RunLimits.of(1));
+    return suspensionOf(work);
+  }
+
+  Problem suspendedByAnExecutorThatThrows() {
+    WorkId work = accept();
+    pump(
+        attempt -> {
+          throw new IllegalStateException("the answer was lost");
+        });
+    return suspensionOf(work);
+  }
+
+  Problem cancellationOfCanceledWork() {
+    WorkId work = accept();
+    assertDone(operator().cancel(about(SCOPE, work), TICKET));
+    return refused(operator().cancel(about(SCOPE, work), TICKET));
+  }
+
+  Problem disablingOfAnUnknownScope() {
+    return thrownBy(() -> operator().disableScope(SCOPE.value(), TICKET));
+  }
+
+  Problem cancellationOfAnEarlierRevision() {
+    return refused(operator().cancel(about(SCOPE, accept()).withRevision(99), TICKET));
+  }
+
+  Problem cancellationOfLockedWork() throws SQLException {
+    WorkId work = accept();
+    try (Connection rival = database.superuser().getConnection();
+        var statement = rival.createStatement()) {
+      rival.setAutoCommit(false);
+      statement.execute("SELECT FROM durable.work FOR UPDATE");
+      Problem problem = refused(operator().cancel(about(SCOPE, work), TICKET));
+      rival.rollback();
+      return problem;
+    }
+  }
+
+  Problem releaseOfReadyWork() {
+    return refused(operator().release(about(SCOPE, accept()), false, TICKET));
+  }
+
+  Problem resolutionWithoutItsResult() {
+    suspendedByAnExecutorThatThrows();
+    return refused(operator().resolve(WorkFilter.all(), Evidence.applied(null), TICKET));
+  }
+
+  /** What the fence says when the world changed between permit and handoff. */
+  Problem fenceAfter(String table, String assignments) {
+    accept();
+    AtomicReference<@Nullable OperationResult<HandoffResult>> said = new AtomicReference<>();
+    pump(
+        work -> {
+          change(table, assignments);
+          said.set(handOff(work.fence()));
+          return WorkExit.retryBeforeEffect("refused");
+        });
+    return refused(Objects.requireNonNull(said.get()));
+  }
+
+  Problem fenceAfterItsInvocation() throws SQLException {
+    accept();
+    AtomicReference<@Nullable HandoffFence> kept = new AtomicReference<>();
+    pump(
+        work -> {
+          kept.set(work.fence());
+          return WorkExit.succeeded("sent");
+        });
+    return refused(handOff(Objects.requireNonNull(kept.get())));
+  }
+
+  Problem successWithoutAHandoff() {
+    WorkContract<String, String> keyed = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    queue().enqueueAndCommit(keyed.request("c", "a note"));
+    worker(new WithoutHandoff(keyed)).run(RunLimits.of(1));
+    String code = queue().find(keyed, "c").orElseThrow().code().orElseThrow();
+    return Stream.of(Problem.values()).filter(p -> p.code().equals(code)).findAny().orElseThrow();
+  }
+
+  private record WithoutHandoff(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String> {
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return WorkExit.succeeded("sent");
+    }
+  }
+
+  Problem secondHandoffOfAnAttempt() {
+    return thrownInAnAttempt(
+        work -> {
+          work.handOff(tx -> true).thenSend(key -> "sent");
+          work.handOff(tx -> true).thenSend(key -> "sent again");
+        });
+  }
+
+  Problem callbackThatRuns(String sql) {
+    return thrownInAnAttempt(
+        work -> {
+          try (Connection connection = database.runtime().getConnection()) {
+            connection.setAutoCommit(false);
+            work.fence()
+                .execute(
+                    connection,
+                    (transaction, token) -> {
+                      try (var statement = transaction.createStatement()) {
+                        statement.execute(sql);
+                      }
+                      return true;
+                    },
+                    CancellationToken.none());
+          }
+        });
+  }
+
+  Problem handoffThatIsRolledBack() {
+    return thrownInAnAttempt(
+        work -> work.fence().requireCommitted(handOff(work.fence()).orElseThrow()));
+  }
+
+  private interface Attempt {
+    void run(WorkContext<String, String> work) throws Exception;
+  }
+
+  private Problem thrownInAnAttempt(Attempt attempt) {
+    accept();
+    AtomicReference<@Nullable Problem> thrown = new AtomicReference<>();
+    pump(
+        work -> {
+          thrown.set(thrownBy(() -> attempt.run(work)));
+          return WorkExit.retryBeforeEffect("refused");
+        });
+    return Objects.requireNonNull(thrown.get());
+  }
+
+  Problem schemaAfter(String sql) {
+    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
+    database.execute(sql);
+    return StoreAdministration.of(database.owner()).status().schema().problem().orElseThrow();
+  }
+
+  Problem hostWhosePassHangs() {
+    GatedConnections dispatcher = new GatedConnections(database.dispatcher(), name -> true);
+    dispatcher.hold();
+    WorkerBuilder worker = worker(Body.executor(SEND, sending())).dispatcher(dispatcher);
+    HostOptions options = HostOptions.builder().staleAfter(Duration.ofMillis(100)).build();
+    try (Worker host = worker.options(options).start()) {
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .until(() -> host.health().state() == WorkerHealth.State.STALLED);
+      Problem problem = host.health().problem().orElseThrow();
+      dispatcher.open();
+      return problem;
+    }
+  }
+
+  Problem passOverALockedTable() throws SQLException {
+    accept();
+    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
+      rival.execute("LOCK TABLE durable.dispatch");
+      WorkerBuilder impatient =
+          new WorkerBuilder(WorkQueue.of(database.runtimeWith("options=-c lock_timeout=100ms")))
+              .dispatcher(database.dispatcherWith("options=-c lock_timeout=100ms"))
+              .register(Body.executor(SEND, sending()));
+      return impatient.run(RunLimits.of(1)).stoppedBy().orElseThrow();
+    }
+  }
+
+  Problem hostWhoseExecutorDoesNotReturn() {
+    WorkContract<String, String> hurried =
+        Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.SOON)
+            .timeout(Duration.ofSeconds(1))
+            .leaseDuration(Duration.ofSeconds(1));
+    queue().enqueueAndCommit(hurried.request("c", "a note"));
+    CountDownLatch mayEnd = new CountDownLatch(1);
+    WorkerBuilder worker =
+        worker(
+            Body.executor(
+                hurried,
+                work -> {
+                  mayEnd.await();
+                  return WorkExit.succeeded("late");
+                }));
+    try (Worker host = worker.start()) {
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .until(() -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
+      mayEnd.countDown();
+      return Problem.EXECUTORS_STUCK;
+    }
+  }
+
+  /** As after a copy of a running process was started. */
+  Problem secondWorkerWithOneId() {
+    WorkerBuilder worker = worker(Body.executor(SEND, sending())).workerId(UUID.randomUUID());
+    try (Worker first = worker.start()) {
+      Awaitility.await().atMost(PATIENCE).until(() -> first.health().isHealthy());
+      try (Worker second = worker.start()) {
+        Awaitility.await().atMost(PATIENCE).until(() -> second.health().problem().isPresent());
+        return second.health().problem().orElseThrow();
+      }
+    }
+  }
+
+  private Problem suspensionOf(WorkId work) {
+    return view(work).suspendReason().map(SuspendReason::problem).orElseThrow();
+  }
+
+  private WorkId accept() {
+    return new WorkId(queue().enqueueAndCommit(SEND.request("c", "a note")).workId());
+  }
+
+  private WorkView view(WorkId work) {
+    return operator().list(about(SCOPE, work), 1).get(0);
+  }
+
+  private WorkOperator operator() {
+    return WorkOperator.of(database.operator());
+  }
+
+  private void pump(Body<String, String> executors) {
+    worker(Body.executor(SEND, executors)).run(RunLimits.of(1));
+  }
+
+  private static Body<String, String> sending() {
+    return work -> WorkExit.succeeded("sent");
+  }
+
+  private WorkQueue queue() {
+    return queue(database.store());
+  }
+
+  private WorkQueue queue(StoreIdentity store) {
+    return WorkQueue.builder(database.runtime())
+        .storeId(store.storeId())
+        .epoch(store.epoch())
+        .build()
+        .scope(SCOPE.value());
+  }
+
+  private WorkerBuilder worker(WorkExecutor<?, ?> executor) {
+    return new WorkerBuilder(queue()).dispatcher(database.dispatcher()).register(executor);
+  }
+
+  private OperationResult<HandoffResult> handOff(HandoffFence fence) throws SQLException {
+    DataSource application = database.runtime();
+    try (Connection connection = application.getConnection()) {
+      connection.setAutoCommit(false);
+      OperationResult<HandoffResult> said =
+          fence.execute(connection, (transaction, token) -> true, CancellationToken.none());
+      connection.rollback();
+      return said;
+    }
+  }
+
+  /** As the superuser, around triggers and foreign keys. */
+  private void change(String table, String assignments) {
+    database.unchecked("UPDATE durable.%s SET %s".formatted(table, assignments));
+  }
+
+  private static Problem refused(CommandResult decided) {
+    assertThat(decided.refused()).hasSize(1);
+    return decided.refused().keySet().iterator().next();
+  }
+
+  private static Problem refused(OperationResult<?> result) {
+    assertThat(result).isInstanceOf(OperationResult.Failure.class);
+    return ((OperationResult.Failure<?>) result).problem();
+  }
+
+  private static Problem thrownBy(ThrowingCallable call) {
+    FenceException thrown = catchThrowableOfType(FenceException.class, call);
+    assertThat(thrown)
+        .hasMessageStartingWith(thrown.problem().code())
+        .hasMessageContaining(thrown.problem().fix());
+    return thrown.problem();
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+}

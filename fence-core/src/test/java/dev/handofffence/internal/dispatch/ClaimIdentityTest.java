@@ -1,0 +1,107 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Every part of a claim counts, for every write of its holder (protocol section 4). */
+class ClaimIdentityTest {
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  /** Changes that make the row that of another claim, and back. */
+  @ParameterizedTest
+  @CsvSource({
+    "lease_generation = lease_generation + 1, lease_generation = lease_generation - 1",
+    "lease_owner = gen_random_uuid(), lease_owner = '%s'",
+    "epoch_no = epoch_no + 1, epoch_no = epoch_no - 1",
+  })
+  void nothingIsWritten_whenOnePartDiffers(String change, String back) throws SQLException {
+    WorkId work =
+        store.write(Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
+    try (SteppedWorker worker = new SteppedWorker(store)) {
+      Claim claim = worker.claim(work);
+      store.change("dispatch", work, change);
+      String before = store.everythingOf(work);
+
+      for (Exit exit : Exit.values()) {
+        assertThat(worker.finish(claim, exit)).as("end as %s", exit).isNull();
+      }
+      assertThat(worker.renew(claim)).isNull();
+
+      assertThat(store.everythingOf(work)).isEqualTo(before);
+      store.change("dispatch", work, back.formatted(worker.id));
+      assertThat(worker.renew(claim)).isNotNull();
+      assertThat(worker.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Other other) throws SQLException {
+    WorkId work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    WorkId free = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    try (SteppedWorker worker = new SteppedWorker(store, other.identity(store.identity()))) {
+      Claim claim = store.lease(Store.SCOPE, work, worker.id);
+      String before = store.everythingOf(work);
+
+      assertThat(worker.takeBeside(free)).isEmpty();
+      assertThat(worker.renew(claim)).isNull();
+      assertThat(worker.finish(claim, Exit.SUCCEEDED)).isNull();
+      assertThat(worker.finish(claim, Exit.RETRY)).isNull();
+      assertThat(store.everythingOf(work)).isEqualTo(before);
+    }
+  }
+
+  enum Other {
+    STORE,
+    EPOCH;
+
+    StoreIdentity identity(StoreIdentity ours) {
+      return this == STORE
+          ? StoreIdentity.of(UUID.randomUUID(), ours.epoch())
+          : StoreIdentity.of(ours.storeId(), UUID.randomUUID());
+    }
+  }
+
+  @Test
+  void permit_isThatOfTheClaim() throws SQLException {
+    WorkId work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    try (SteppedWorker worker = new SteppedWorker(store)) {
+      Claim claim = worker.claim(work);
+
+      assertThat(
+              store.database.queryValue(
+                  "SELECT concat_ws(' ', scope_key, lease_generation, attempt, epoch_no, lease_owner, state)"
+                      + " FROM durable.permit WHERE work_id = '"
+                      + work
+                      + "'"))
+          .isEqualTo(
+              "%d %d %d 1 %s admitted"
+                  .formatted(
+                      claim.scopeKey(), claim.leaseGeneration(), claim.attempt(), worker.id));
+    }
+  }
+}

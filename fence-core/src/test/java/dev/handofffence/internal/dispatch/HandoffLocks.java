@@ -1,0 +1,28 @@
+package dev.handofffence.internal.dispatch;
+
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import java.sql.SQLException;
+
+/** Locks the rows of a Work of {@link Store#SCOPE} as a handoff does, in another transaction. */
+final class HandoffLocks {
+
+  private HandoffLocks() {}
+
+  static void take(CallerSession handoff, WorkId work) throws SQLException {
+    nameTheScope(handoff);
+    String key = " WHERE work_id = '" + work + "' ";
+    handoff.execute("SELECT pg_advisory_xact_lock_shared(durable.epoch_lock_key())");
+    handoff.execute("SELECT 1 FROM durable.work" + key + "FOR NO KEY UPDATE");
+    handoff.execute("SELECT 1 FROM durable.dispatch" + key + "FOR KEY SHARE");
+    handoff.execute("SELECT 1 FROM durable.permit" + key + "FOR NO KEY UPDATE");
+  }
+
+  /** Row-level security shows nothing else. */
+  static void nameTheScope(CallerSession session) throws SQLException {
+    session.execute(
+        "SELECT set_config('durable.scopes', '{' || durable.scope_key('%s') || '}', true)"
+            .formatted(Store.SCOPE.value()));
+  }
+}

@@ -1,0 +1,246 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.store.WorkId;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Reports that are sent again, come late, or meet a lock (protocol section 4). */
+class LateOutcomeTest {
+
+  private static Store store;
+  private SteppedWorker worker;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @BeforeEach
+  void start() throws SQLException {
+    worker = new SteppedWorker(store);
+  }
+
+  @AfterEach
+  void stop() throws SQLException {
+    worker.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PROVIDER_KEYED, SUCCEEDED, SUCCEEDED",
+    "PROVIDER_KEYED, RETRY, READY",
+    "PROVIDER_KEYED, NO_EFFECT, FAILED",
+    "PROVIDER_KEYED, UNKNOWN, READY",
+    "PROVIDER_KEYED, CLAIM_RELEASED, READY",
+    "PROVIDER_KEYED, UNAVAILABLE, READY",
+    "MANUAL_RESOLUTION, UNKNOWN, SUSPENDED",
+  })
+  void repeatedReport_getsTheFirstAnswerAndChangesNothing(
+      ProviderSafety safety, Exit exit, NextState next) throws SQLException {
+    WorkId work = store.write(Store.definition(safety));
+    Claim claim = worker.claim(work);
+    assertThat(worker.finish(claim, exit)).isEqualTo(next);
+    String before = store.everythingOf(work);
+
+    assertThat(worker.finish(claim, exit)).isNull();
+    assertThat(worker.endAlone(claim, exit)).isEqualTo(next);
+
+    assertThat(store.everythingOf(work)).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RETRY, CANCELED", "UNKNOWN, SUSPENDED"})
+  void repeatedReportOfACanceledWork_getsTheFirstAnswer(Exit exit, NextState next)
+      throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.requestCancellation(work);
+    assertThat(worker.finish(claim, exit)).isEqualTo(next);
+
+    assertThat(worker.endAlone(claim, exit)).isEqualTo(next);
+  }
+
+  @Test
+  void repeatedSuccessAfterTheDeadline_getsTheFirstAnswer() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.passDeadline(work);
+    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+    String before = store.everythingOf(work);
+
+    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+
+    assertThat(store.everythingOf(work)).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RETRY", "NO_EFFECT", "UNKNOWN"})
+  void anotherReportOfTheSameClaim_isQuarantined(Exit exit) throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    worker.finish(claim, Exit.SUCCEEDED);
+
+    assertThat(worker.endAlone(claim, exit)).isEqualTo(NextState.LATE);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.permits(work)).isEqualTo("applied");
+    assertThat(store.history(work)).isEqualTo("accepted permitted succeeded quarantined:code");
+  }
+
+  @Test
+  void lateSuccess_changesNothingButTheHistory() throws SQLException {
+    WorkId work = write();
+    Claim claim = takenOver(work);
+
+    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+
+    assertThat(store.state(work)).isEqualTo("leased");
+    assertThat(store.permits(work)).isEqualTo("unresolved admitted");
+    assertThat(store.history(work))
+        .isEqualTo("accepted permitted unresolved:lease_expired permitted quarantined:succeeded");
+  }
+
+  @Test
+  void lateSuccess_leavesTheResultOfTheAttemptThatEndedTheWork() throws SQLException {
+    WorkId work = write();
+    Claim late = worker.claim(work);
+    lose(late);
+    try (SteppedWorker next = new SteppedWorker(store)) {
+      next.finish(next.claim(work), Exit.SUCCEEDED);
+    }
+
+    assertThat(worker.endAlone(late, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.permits(work)).isEqualTo("unresolved applied");
+    assertThat(
+            store.database.queryValue(
+                "SELECT count(result) FROM durable.permit WHERE work_id = '" + work + "'"))
+        .isEqualTo("1");
+    assertThat(store.history(work)).endsWith("succeeded quarantined:succeeded");
+  }
+
+  /** It says what the end of the lease has said already, and why: operators may want to know. */
+  @Test
+  void lateReportOfAnUnknownOutcome_isKeptBesideTheSuspendedWork() throws SQLException {
+    WorkId work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
+    Claim claim = worker.claim(work);
+    lose(claim);
+    assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
+
+    assertThat(worker.endAlone(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
+
+    assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
+    assertThat(store.permits(work)).isEqualTo("unresolved");
+    assertThat(store.history(work)).endsWith("suspended:lease_expired quarantined:code");
+  }
+
+  /** It speaks for its own permit; there may be other reasons to doubt. */
+  @Test
+  void lateReportThatNothingWasSent_settlesItsOwnPermit_andDoubtStays() throws SQLException {
+    WorkId work = write();
+    Claim claim = takenOver(work);
+
+    assertThat(worker.endAlone(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
+
+    assertThat(store.permits(work)).isEqualTo("no_effect admitted");
+    assertThat(store.dispatch(work, "ambiguous")).isEqualTo("t");
+    assertThat(store.history(work)).contains("quarantined:code");
+  }
+
+  @Test
+  void lateReportThatNothingWasSent_doesNotTouchAPermitThatIsSettled() throws SQLException {
+    WorkId work = write();
+    Claim claim = takenOver(work);
+    store.change("permit", work, "state = 'applied'");
+
+    worker.endAlone(claim, Exit.NO_EFFECT);
+
+    assertThat(store.permits(work)).startsWith("applied");
+    store.change("permit", work, "state = 'no_effect'");
+    store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
+  }
+
+  @Test
+  void reportThatMeetsAnOpenHandoff_isLeftOut_andWaitsWhenItIsSentAlone() throws Exception {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    WorkId free = write();
+    Claim other = worker.claim(free);
+
+    try (CallerSession handoff = CallerSession.open(store.database)) {
+      HandoffLocks.take(handoff, work);
+
+      for (Exit exit : List.of(Exit.SUCCEEDED, Exit.RETRY)) {
+        assertThat(worker.finish(claim, exit)).isNull();
+      }
+      assertThat(worker.finish(other, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
+
+      var alone = worker.endAloneInBackground(claim, Exit.SUCCEEDED);
+      worker.awaitBlockedBy(handoff);
+      handoff.commit();
+      assertThat(alone.result()).isEqualTo(NextState.SUCCEEDED);
+    }
+  }
+
+  @Test
+  void reportAfterARotation_isRefusedByName() throws SQLException {
+    try (Store rotated = new Store();
+        SteppedWorker old = new SteppedWorker(rotated)) {
+      WorkId work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
+      Claim claim = old.claim(work);
+      rotated.rotateEpoch();
+      String before = rotated.everythingOf(work);
+
+      assertThat(old.finish(claim, Exit.SUCCEEDED)).isNull();
+      assertThatThrownBy(() -> old.endAlone(claim, Exit.SUCCEEDED))
+          .isInstanceOfSatisfying(
+              UnusableStoreException.class,
+              refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
+
+      assertThat(rotated.everythingOf(work)).isEqualTo(before);
+    }
+  }
+
+  /** Lets the lease end and another worker take over. */
+  private Claim takenOver(WorkId work) throws SQLException {
+    Claim claim = worker.claim(work);
+    lose(claim);
+    try (SteppedWorker next = new SteppedWorker(store)) {
+      next.claim(work);
+    }
+    return claim;
+  }
+
+  /** Lets the lease end without a report. */
+  private void lose(Claim claim) throws SQLException {
+    store.expireLease(claim.workId());
+    worker.settleLost(List.of(claim));
+    store.makeDue(claim.workId());
+  }
+
+  private static WorkId write() {
+    return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
+  }
+}

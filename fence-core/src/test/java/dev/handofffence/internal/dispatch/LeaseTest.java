@@ -1,0 +1,267 @@
+package dev.handofffence.internal.dispatch;
+
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What renews a lease, what ends it, and who respects it (protocol section 4). */
+class LeaseTest {
+
+  /** No test lasts as long, however busy the machine is. */
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private static Store store;
+  private SteppedWorker worker;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @BeforeEach
+  void start() throws SQLException {
+    worker = new SteppedWorker(store);
+  }
+
+  @AfterEach
+  void stop() throws SQLException {
+    worker.close();
+  }
+
+  @Test
+  void lease_lastsAsLongAsThePolicySays() throws SQLException {
+    WorkId work = write();
+
+    long nanos = worker.takeBeside(work).get(0).leaseNanos();
+
+    assertThat(ask("round(extract(epoch FROM lease_expires_at - leased_at) / 60)", work))
+        .isEqualTo("60");
+    assertThat(Duration.ofNanos(nanos)).isCloseTo(HOUR, Duration.ofMinutes(1));
+  }
+
+  @Test
+  void lease_isRenewed_whenAThirdOfItHasPassed() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    String first = ask("lease_expires_at", work);
+
+    worker.renew(claim);
+    assertThat(ask("lease_expires_at", work)).isEqualTo(first);
+
+    leave("39 minutes", work);
+    assertIsRenewed(worker.renewed(claim));
+  }
+
+  @Test
+  void lease_isRenewed_whileAHandoffTransactionIsOpen() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    leave("20 minutes", work);
+
+    try (CallerSession handoff = CallerSession.open(store.database)) {
+      HandoffLocks.take(handoff, work);
+
+      assertIsRenewed(worker.renewed(claim));
+    }
+  }
+
+  @Test
+  void expiredLease_isNotSettled_whileAHandoffTransactionIsOpen() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+
+    try (CallerSession handoff = CallerSession.open(store.database)) {
+      HandoffLocks.take(handoff, work);
+      store.expireLease(work);
+
+      assertThat(worker.settleLost(List.of(claim))).containsOnlyNulls();
+      handoff.commit();
+    }
+    assertThat(worker.settleLost(List.of(claim))).doesNotContainNull();
+  }
+
+  @Test
+  void renewal_waitsForNobody_andABusyRowIsNotALostLease() throws SQLException {
+    WorkId work = write();
+    WorkId free = write();
+    Claim claim = worker.claim(work);
+    Claim freeClaim = worker.claim(free);
+    leave("20 minutes", work);
+    leave("20 minutes", free);
+
+    try (CallerSession other = CallerSession.open(store.database)) {
+      HandoffLocks.nameTheScope(other);
+      other.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
+
+      List<@Nullable Lease> leases = worker.renew(List.of(claim, freeClaim));
+      assertThat(remaining(leases.get(0))).isLessThanOrEqualTo(Duration.ofMinutes(20));
+      assertIsRenewed(leases.get(1));
+    }
+    assertIsRenewed(worker.renewed(claim));
+  }
+
+  /** Renewals begin early enough for a transaction that is open for half a lease. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lease_survivesACancellationThatIsNotCommittedYet(boolean isCommitted) throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    leave("39 minutes", work);
+
+    try (CallerSession application = CallerSession.open(store.database)) {
+      cancel(application.connection(), work);
+      Lease lease = worker.renewed(claim);
+      assertThat(remaining(lease)).isBetween(Duration.ofMinutes(30), Duration.ofMinutes(39));
+      assertThat(lease.cancelRequested()).isFalse();
+      if (isCommitted) {
+        application.commit();
+      }
+    }
+
+    Lease lease = worker.renewed(claim);
+    assertIsRenewed(lease);
+    assertThat(lease.cancelRequested()).isEqualTo(isCommitted);
+  }
+
+  @Test
+  void renewal_passesAScopeThatIsBeingChanged() throws SQLException {
+    Claim claim = worker.claim(write());
+
+    try (CallerSession disabling = CallerSession.open(store.database)) {
+      disabling.execute("SELECT pg_advisory_xact_lock(" + claim.scopeKey() + ")");
+
+      assertThat(worker.renew(claim)).isNotNull();
+    }
+  }
+
+  @Test
+  void renewal_reachesToTheMaximumLifetimeAndNoFurther() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    leave("20 minutes", work);
+    store.change("dispatch", work, "leased_at = leased_at - interval '9 hours 30 minutes'");
+
+    worker.renew(claim);
+
+    assertThat(ask("lease_expires_at - leased_at", work)).isEqualTo("10:00:00");
+  }
+
+  @Test
+  void renewal_reachesToTheDeadlineAndNoFurther() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    leave("20 minutes", work);
+    store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '30 minutes'");
+
+    worker.renew(claim);
+
+    assertThat(ask("lease_expires_at = deadline_at", work)).isEqualTo("t");
+  }
+
+  @Test
+  void lease_endsAtTheDeadlineFromTheBeginning() throws SQLException {
+    WorkId work = write();
+    store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '20 minutes'");
+
+    worker.claim(work);
+
+    assertThat(ask("lease_expires_at = deadline_at", work)).isEqualTo("t");
+  }
+
+  @Test
+  void expiredLease_isNotRevived() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+
+    assertThat(worker.renew(claim)).isNull();
+    assertThat(ask("lease_expires_at < clock_timestamp()", work)).isEqualTo("t");
+  }
+
+  @Test
+  void leaseThatAnotherWorkerTookOver_isLost() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+    worker.settleLost(List.of(claim));
+    store.makeDue(work);
+    try (SteppedWorker next = new SteppedWorker(store)) {
+      next.claim(work);
+    }
+
+    assertThat(worker.renew(claim)).isNull();
+  }
+
+  @Test
+  void renewal_tellsThatSomebodyWantsTheWorkCanceled() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    assertThat(worker.renewed(claim).cancelRequested()).isFalse();
+
+    store.requestCancellation(work);
+
+    assertThat(worker.renewed(claim).cancelRequested()).isTrue();
+  }
+
+  /** The claim says that no other worker has taken over, and that is all that counts. */
+  @Test
+  void reportAfterTheLease_isAsGoodAsBefore_whileNobodyHasTakenOver() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+
+    worker.finish(claim, Exit.SUCCEEDED);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  private static void cancel(Connection transaction, WorkId work) {
+    assertDone(store.cancellation().cancel(transaction, Store.SCOPE, work));
+  }
+
+  private static void leave(String interval, WorkId work) {
+    store.change(
+        "dispatch", work, "lease_expires_at = clock_timestamp() + interval '" + interval + "'");
+  }
+
+  private static void assertIsRenewed(@Nullable Lease lease) {
+    assertThat(remaining(lease)).isBetween(Duration.ofMinutes(50), Duration.ofHours(1));
+  }
+
+  private static Duration remaining(@Nullable Lease lease) {
+    return Duration.ofNanos(Objects.requireNonNull(lease).remainingNanos());
+  }
+
+  private static String ask(String expression, WorkId work) {
+    return store.dispatch(work, expression);
+  }
+
+  private static WorkId write() {
+    return store.write(
+        Store.definition(ProviderSafety.IDEMPOTENT, Store.SOON)
+            .timeout(HOUR.multipliedBy(10))
+            .leaseDuration(HOUR));
+  }
+}

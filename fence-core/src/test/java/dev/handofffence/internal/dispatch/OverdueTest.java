@@ -1,0 +1,206 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Work that no worker ends any more: its lease is lost, or it was never taken in time. */
+class OverdueTest {
+
+  private Store store;
+  private SteppedWorker worker;
+  private Connection dispatcher;
+
+  @BeforeEach
+  void open() throws SQLException {
+    store = new Store();
+    worker = new SteppedWorker(store);
+    dispatcher = store.database.dispatcher().getConnection();
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    dispatcher.close();
+    worker.close();
+    store.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "IDEMPOTENT, ready",
+    "PROVIDER_KEYED, ready",
+    "RECONCILE_BEFORE_RETRY, suspended/reconciliation_required",
+    "MANUAL_RESOLUTION, suspended/manual_resolution",
+  })
+  void leaseOfAWorkerThatDied_isSettledByAnyOther(ProviderSafety safety, String state)
+      throws SQLException {
+    WorkId work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
+    try (SteppedWorker killed = new SteppedWorker(store)) {
+      killed.claim(work);
+    }
+    assertThat(settleOverdue()).isEmpty();
+    store.expireLease(work);
+
+    assertThat(settleOverdue()).hasSize(1).doesNotContainNull();
+
+    assertThat(store.state(work)).isEqualTo(state);
+    assertThat(store.permits(work)).isEqualTo("unresolved");
+    assertThat(store.history(work)).startsWith("accepted permitted unresolved:lease_expired");
+    assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
+    assertThat(settleOverdue()).isEmpty();
+  }
+
+  /** The attempts may never have begun, but a Work that kills its workers has to end, too. */
+  @Test
+  void claimsThatEndWithoutAReport_countFromTheHundredAndFirstOn() throws SQLException {
+    WorkId work = write();
+    store.change("dispatch", work, "lost_lease_count = 99");
+
+    lose(work);
+    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost)")).isEqualTo("0 100");
+
+    lose(work);
+    lose(work);
+    lose(work);
+    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost)")).isEqualTo("3 100");
+    assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+  }
+
+  @Test
+  void leaseThatWasRenewedMeanwhile_isNotSettled() throws SQLException {
+    WorkId work = write();
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+    List<LostLease> seen = overdue();
+    store.change("dispatch", work, "lease_expires_at = clock_timestamp() + interval '1 hour'");
+
+    assertThat(settle(seen)).containsOnlyNulls();
+
+    assertThat(worker.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
+  }
+
+  @Test
+  void leaseOfWorkThatWasTakenAgainMeanwhile_isNotSettled() throws SQLException {
+    WorkId work = write();
+    worker.claim(work);
+    store.expireLease(work);
+    List<LostLease> seen = overdue();
+    settle(seen);
+    store.makeDue(work);
+    worker.claim(work);
+    store.expireLease(work);
+
+    assertThat(settle(seen)).containsOnlyNulls();
+    assertThat(store.state(work)).isEqualTo("leased");
+  }
+
+  @Test
+  void lockedWork_doesNotHoldUpTheOthers() throws SQLException {
+    WorkId locked = write();
+    WorkId free = write();
+    worker.claim(locked);
+    worker.claim(free);
+    store.expireLease(locked);
+    store.expireLease(free);
+
+    try (CallerSession other = CallerSession.open(store.database)) {
+      HandoffLocks.nameTheScope(other);
+      other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + locked + "' FOR UPDATE");
+      assertThat(settleOverdue()).hasSize(2).containsOnlyOnce((NextState) null);
+    }
+
+    assertThat(store.state(free)).isEqualTo("ready");
+    assertThat(store.state(locked)).isEqualTo("leased");
+    assertThat(settleOverdue()).containsExactly(NextState.READY);
+  }
+
+  /** It is neither taken nor at the head of its lane for ever. */
+  @ParameterizedTest
+  @CsvSource({"deadline_at, deadline_passed", "start_deadline_at, max_age_passed"})
+  void workWhoseLastMomentHasPassed_isNotTaken_andFails(String column, String code)
+      throws SQLException {
+    WorkId work = write();
+    store.change("dispatch", work, column + " = clock_timestamp()");
+
+    assertThat(worker.takeBeside(work)).isEmpty();
+    assertThat(settleOverdue()).containsExactly(NextState.FAILED);
+
+    assertThat(store.state(work)).isEqualTo("failed");
+    assertThat(store.history(work)).isEqualTo("accepted failed:" + code);
+    assertThat(store.permits(work)).isEqualTo("null");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deadline_at", "start_deadline_at"})
+  void workInDoubtWhoseLastMomentHasPassed_isSuspended(String column) throws SQLException {
+    WorkId work = write();
+    worker.finish(worker.claim(work), Exit.UNKNOWN);
+    store.change("dispatch", work, column + " = clock_timestamp()");
+
+    assertThat(settleOverdue()).containsExactly(NextState.SUSPENDED);
+
+    assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+    assertThat(store.permits(work)).isEqualTo("unresolved");
+  }
+
+  @Test
+  void leasesOfAnOlderEpoch_areLeftToARelease() throws SQLException {
+    WorkId work = write();
+    worker.claim(work);
+    store.expireLease(work);
+    store.rotateEpoch();
+
+    assertThat(settleOverdue()).isEmpty();
+    assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
+  }
+
+  /** A reconciler is asked when the effect can have been seen by the provider, not before. */
+  @ParameterizedTest
+  @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
+  void suspendedWorkInDoubt_isAskedAboutAfterOneLease(ProviderSafety safety, String pause)
+      throws SQLException {
+    WorkId work = store.write(Store.definition(safety));
+
+    worker.finish(worker.claim(work), Exit.UNKNOWN);
+
+    assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(pause);
+  }
+
+  private void lose(WorkId work) throws SQLException {
+    store.makeDue(work);
+    worker.claim(work);
+    store.expireLease(work);
+    settleOverdue();
+  }
+
+  private List<LostLease> overdue() throws SQLException {
+    return new DispatchPoller(store.identity(), new ContractTable(), any -> true)
+        .overdue(dispatcher, 100);
+  }
+
+  private List<@Nullable NextState> settleOverdue() throws SQLException {
+    return settle(overdue());
+  }
+
+  private List<@Nullable NextState> settle(List<LostLease> leases) throws SQLException {
+    return new LostLeases(store.identity()).settle(worker.connection, leases);
+  }
+
+  private WorkId write() {
+    return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
+  }
+}

@@ -1,0 +1,258 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Each step reads what it needs, whatever else is in the store: 100,000 rows of other lanes, rows
+ * of another epoch, rows that are gone and not cleaned away, and Works that have ended, of which
+ * {@code -Dfence.test.finished=10000000} writes ten million. Its plans were made when all was
+ * small.
+ */
+class PlansTest {
+
+  private static final int OTHERS = Integer.getInteger("fence.test.pending", 100_000);
+  private static final int FINISHED = Integer.getInteger("fence.test.finished", 50_000);
+  private static final int WRITTEN_TOGETHER = 500_000;
+  private static final int BATCH = 8;
+  private static final long AN_HOUR_OF_2026 =
+      Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;
+  private static final String LONG_AGO = "timestamptz '2026-01-01 00:00:00Z'";
+
+  private final WorkContract<String, String> ours = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> others = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> accepted = Store.definition(ProviderSafety.IDEMPOTENT);
+
+  @Test
+  void everyStep_readsAsMuchOfAFullStoreAsOfAnEmptyOne() throws SQLException {
+    try (Store store = new Store();
+        Steps steps = new Steps(store)) {
+      WorkRows.of(store.database, ours).in(Store.SCOPE).write(15 * BATCH);
+      steps.run();
+      Map<String, Integer> few = steps.run();
+
+      fill(store);
+      Map<String, Integer> many = steps.run();
+
+      assertThat(many)
+          .allSatisfy(
+              (step, pages) ->
+                  assertThat(pages)
+                      .as(step)
+                      .isLessThanOrEqualTo(2 * few.getOrDefault(step, 0) + 50));
+    }
+  }
+
+  /** A worker may have thousands of leases, and had none when its statements were planned. */
+  @Test
+  void eachStep_findsALeaseByItsKey() throws SQLException {
+    try (Store store = new Store();
+        SteppedWorker worker = new SteppedWorker(store)) {
+      WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
+      List<Claim> claims =
+          worker.claim(Partitions.of(store.database), 2 * BATCH, 2 * BATCH).stream()
+              .map(ClaimedWork::claim)
+              .toList();
+
+      worker.renew(claims);
+      end(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
+      end(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
+
+      assertThat(usedIndexes(store, worker.connection))
+          .isEqualTo("dispatch_pk dispatch_ready work_pk");
+    }
+  }
+
+  /** A long transaction kept the file of an empty queue: such a table looks cheap to read. */
+  @Test
+  void queueThatWasEmptied_isNotReadForEachLease() throws SQLException {
+    try (Store store = new Store();
+        SteppedWorker worker = new SteppedWorker(store)) {
+      leaveDeadRows(store);
+      store.database.execute("VACUUM (TRUNCATE false) durable.dispatch");
+      WorkRows.of(store.database, others)
+          .in("'later'")
+          .due("now() + interval '1 day'")
+          .write(OTHERS / 10);
+      WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
+      List<Claim> claims =
+          worker
+              .claim(Partitions.of(store.database, "due_at < now()"), 2 * BATCH, 2 * BATCH)
+              .stream()
+              .map(ClaimedWork::claim)
+              .toList();
+      long before = readByKey(store, worker);
+
+      worker.renew(claims);
+      end(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
+      end(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
+
+      assertThat(readByKey(store, worker) - before).isLessThan(OTHERS / 10);
+    }
+  }
+
+  private static String usedIndexes(Store store, Connection session) throws SQLException {
+    flushCounters(session);
+    return store.database.queryValue(
+        "SELECT string_agg(indexrelname, ' ' ORDER BY indexrelname) FROM pg_stat_user_indexes"
+            + " WHERE relname IN ('dispatch', 'work') AND idx_scan > 0");
+  }
+
+  private static long readByKey(Store store, SteppedWorker worker) throws SQLException {
+    flushCounters(worker.connection);
+    return Long.parseLong(
+        store.database.queryValue(
+            "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'dispatch_pk'"));
+  }
+
+  private void fill(Store store) {
+    for (int left = FINISHED; left > 0; left -= WRITTEN_TOGETHER) {
+      WorkRows.of(store.database, ours)
+          .in(Store.SCOPE)
+          .writeSucceeded(Math.min(left, WRITTEN_TOGETHER));
+    }
+    WorkRows.of(store.database, others).in("'tenant-' || n % 100").write(OTHERS / 2);
+    store.database.unchecked(
+        "UPDATE durable.dispatch SET epoch_no = 0, deadline_at = now() WHERE work_id IN"
+            + " (SELECT work_id FROM durable.dispatch ORDER BY work_id DESC LIMIT 10000)");
+    store.database.execute("VACUUM durable.dispatch");
+    WorkRows.of(store.database, ours)
+        .in("'later'")
+        .due("now() + interval '1 day'")
+        .write(OTHERS / 2);
+    leaveDeadRows(store);
+  }
+
+  private void leaveDeadRows(Store store) {
+    WorkRows.of(store.database, ours).in(Store.SCOPE).due(LONG_AGO).write(10_000);
+    store.database.unchecked(
+        """
+        WITH gone AS (DELETE FROM durable.dispatch WHERE due_at = %s RETURNING scope_key, work_id)
+        DELETE FROM durable.work w USING gone
+        WHERE w.scope_key = gone.scope_key AND w.work_id = gone.work_id
+        """
+            .formatted(LONG_AGO));
+  }
+
+  /** Takes, renews, ends and looks as one worker, and counts the pages that each step asks for. */
+  private final class Steps implements AutoCloseable {
+
+    private final Store store;
+    private final SteppedWorker worker;
+    private final Connection dispatcher;
+    private final DispatchPoller places;
+    private final LostLeases lost;
+
+    Steps(Store store) throws SQLException {
+      this.store = store;
+      this.worker = new SteppedWorker(store);
+      this.dispatcher = store.database.dispatcher().getConnection();
+      this.places =
+          new DispatchPoller(
+              store.identity(), new ContractTable(), row -> row.name().equals(ours.name()));
+      this.lost = new LostLeases(store.identity());
+    }
+
+    Map<String, Integer> run() throws SQLException {
+      Map<String, Integer> pages = new TreeMap<>();
+      Partition lane =
+          Partitions.of(
+                  store.database,
+                  "due_at < now() AND contract_key ="
+                      + " (SELECT contract_key FROM durable.contract WHERE name = '%s')"
+                          .formatted(ours.name()))
+              .get(0)
+              .partition();
+      List<PartitionCursor> lanes = List.of(new PartitionCursor(lane, AN_HOUR_OF_2026));
+      List<Claim> claims = new ArrayList<>();
+      pages.put("accept", count(worker.connection, this::accept));
+      pages.put("look", count(dispatcher, () -> places.poll(dispatcher)));
+      pages.put(
+          "take",
+          count(
+              worker.connection,
+              () ->
+                  worker.claim(lanes, 4 * BATCH, 4 * BATCH).stream()
+                      .map(ClaimedWork::claim)
+                      .forEach(claims::add)));
+      assertThat(claims).hasSize(4 * BATCH);
+      pages.put("renew", count(worker.connection, () -> worker.renew(claims.get(0))));
+      pages.put("succeed", countEnd(claims.subList(0, BATCH), Exit.SUCCEEDED));
+      pages.put("retry", countEnd(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
+      pages.put("fail", countEnd(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
+      List<Claim> dead = claims.subList(3 * BATCH, 4 * BATCH);
+      dead.forEach(claim -> store.expireLease(claim.workId()));
+      pages.put("overdue", count(dispatcher, () -> places.overdue(dispatcher, 100)));
+      pages.put(
+          "settle",
+          count(
+              worker.connection,
+              () -> lost.settle(worker.connection, places.overdue(dispatcher, 100))));
+      return pages;
+    }
+
+    private void accept() throws SQLException {
+      worker.connection.setAutoCommit(false);
+      store
+          .enqueuer()
+          .enqueue(worker.connection, Store.request(accepted, Store.SCOPE))
+          .orElseThrow();
+      worker.connection.commit();
+      worker.connection.setAutoCommit(true);
+    }
+
+    private int countEnd(List<Claim> claims, Exit exit) throws SQLException {
+      return count(worker.connection, () -> end(worker, claims, exit));
+    }
+
+    private int count(Connection session, Step step) throws SQLException {
+      long before = pages(session);
+      step.run();
+      return (int) (pages(session) - before);
+    }
+
+    /** Pages of our tables and indexes that the session has asked for. */
+    private long pages(Connection session) throws SQLException {
+      flushCounters(session);
+      return Long.parseLong(
+          store.database.queryValue(
+              "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
+                  + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
+    }
+
+    @Override
+    public void close() throws SQLException {
+      dispatcher.close();
+      worker.close();
+    }
+  }
+
+  private static void end(SteppedWorker worker, List<Claim> claims, Exit exit) throws SQLException {
+    assertThat(
+            worker.finish(claims.stream().map(claim -> SteppedWorker.report(claim, exit)).toList()))
+        .doesNotContainNull();
+  }
+
+  private static void flushCounters(Connection session) throws SQLException {
+    try (var statement = session.createStatement()) {
+      statement.execute("SELECT pg_stat_force_next_flush()");
+    }
+  }
+
+  @FunctionalInterface
+  private interface Step {
+    void run() throws SQLException;
+  }
+}

@@ -1,0 +1,271 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import java.math.BigInteger;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** When the next attempt is due, and when there is none (protocol section 5). */
+class RetryTimeTest {
+
+  private static final RetryPolicy LONG =
+      RetryPolicy.maxAttempts(1_000_000).backoff(Duration.ofMillis(7), Duration.ofDays(300));
+  private static final RetryPolicy MINUTE =
+      RetryPolicy.maxAttempts(5).backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
+
+  private static Store store;
+  private SteppedWorker worker;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @BeforeEach
+  void start() throws SQLException {
+    worker = new SteppedWorker(store);
+  }
+
+  @AfterEach
+  void stop() throws SQLException {
+    worker.close();
+  }
+
+  /** The sessions are in a zone that changes its clocks within these delays. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
+  void exponentialDelay_isThatOfThePolicyAfterEachAttempt(int attempt) throws SQLException {
+    WorkId work = write(LONG);
+    store.change("dispatch", work, "attempt = " + (attempt - 1));
+
+    assertThat(failOnce(work)).isEqualTo(NextState.READY);
+
+    assertThat(sinceReport(work)).isEqualTo(delayAfter(attempt));
+  }
+
+  /** min(300 days, 7 ms × 2^(n-1)), counted in another way than the library does. */
+  private static Duration delayAfter(int attempt) {
+    BigInteger millis = BigInteger.valueOf(7).shiftLeft(attempt - 1);
+    return Duration.ofMillis(
+        millis.min(BigInteger.valueOf(Duration.ofDays(300).toMillis())).longValueExact());
+  }
+
+  @Test
+  void attemptPlan_usesItsNextSlot() throws SQLException {
+    WorkId work = writePlanned(0, 60, 24 * 60 * 200);
+
+    failOnce(work);
+
+    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofHours(1));
+  }
+
+  @Test
+  void attemptPlan_passesOverSlotsThatAreOver() throws SQLException {
+    WorkId work = writePlanned(0, 60, 120, 24 * 60 * 200);
+    acceptedEarlier(work, "121 minutes");
+
+    failOnce(work);
+
+    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofDays(200));
+  }
+
+  @Test
+  void attemptPlan_givesEachAttemptASlotOfItsOwn() throws SQLException {
+    WorkId work = writePlanned(0, 60, 120);
+    // The first attempt was reported and taken again at once, within the first slot's time.
+    store.change("dispatch", work, "attempt = 1");
+
+    failOnce(work);
+
+    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofHours(2));
+  }
+
+  @Test
+  void attemptPlan_withoutAFurtherSlot_fails() throws SQLException {
+    WorkId work = writePlanned(0, 60, 120);
+    acceptedEarlier(work, "120 minutes 30 seconds");
+
+    assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
+  }
+
+  /** It may never have begun, so it still has its turn: after the retry delay, not a slot later. */
+  @Test
+  void lostAttempt_ofAPlan_doesNotUseItsSlotUp() throws SQLException {
+    WorkId work = writePlanned(0, 60);
+    Claim lost = worker.claim(work);
+    store.expireLease(work);
+
+    assertThat(worker.settleLost(List.of(lost))).containsExactly(NextState.READY);
+
+    assertThat(sinceReport(work)).isEqualTo(Duration.ofMinutes(1));
+    store.makeDue(work);
+    assertThat(worker.claim(work).attempt()).isEqualTo(1);
+  }
+
+  /** No attempt could start in time, so the Work need not wait to learn it. */
+  @ParameterizedTest
+  @CsvSource({
+    "deadline_at, 59 seconds, FAILED",
+    "deadline_at, 1 hour, READY",
+    "start_deadline_at, 59 seconds, FAILED",
+    "start_deadline_at, 1 hour, READY",
+  })
+  void retryPastTheLastMoment_isNotScheduled(String column, String left, NextState next)
+      throws SQLException {
+    WorkId work = write(MINUTE);
+    Claim claim = worker.claim(work);
+    store.change("dispatch", work, column + " = clock_timestamp() + interval '" + left + "'");
+
+    assertThat(worker.finish(claim, Exit.RETRY)).isEqualTo(next);
+  }
+
+  @Test
+  void work_isNotTakenBeforeItIsDue() throws SQLException {
+    WorkId work = write(MINUTE);
+    store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
+
+    assertThat(worker.takeBeside(work)).isEmpty();
+  }
+
+  /** Others that could read it get the chance to, sooner at first than later. */
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
+  void unavailableWork_isOfferedAgainAfterAPauseThatDoubles(int before, int seconds)
+      throws SQLException {
+    WorkId work = write(MINUTE);
+    store.change("dispatch", work, "decode_failure_count = " + before);
+
+    assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
+
+    assertThat(sinceReport(work)).isEqualTo(Duration.ofSeconds(seconds));
+    assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
+  }
+
+  @Test
+  void workThatIsUnavailableTenTimesInARow_isSuspended() throws SQLException {
+    WorkId work = write(MINUTE);
+
+    for (int time = 1; time < 10; time++) {
+      assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
+      store.makeDue(work);
+    }
+
+    assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.SUSPENDED);
+    assertThat(store.state(work)).isEqualTo("suspended/contract_unavailable");
+    assertThat(store.history(work)).endsWith("no_effect:code suspended:code");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RETRY", "UNKNOWN", "CLAIM_RELEASED", "POSTPONED"})
+  void anyOtherExit_beginsTheRowAnew(Exit exit) throws SQLException {
+    WorkId work = write(MINUTE);
+    store.change("dispatch", work, "decode_failure_count = 9");
+
+    worker.finish(worker.claim(work), exit);
+
+    assertThat(store.dispatch(work, "decode_failure_count")).isEqualTo("0");
+  }
+
+  @Test
+  void postponedWork_isOfferedAgainAfterFiveSeconds_howeverOften() throws SQLException {
+    WorkId work = write(MINUTE);
+
+    for (int time = 0; time < 12; time++) {
+      assertThat(worker.finish(worker.claim(work), Exit.POSTPONED)).isEqualTo(NextState.READY);
+      assertThat(sinceReport(work)).isEqualTo(Duration.ofSeconds(5));
+      store.makeDue(work);
+    }
+
+    assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
+  }
+
+  @Test
+  void handedBackWork_keepsItsPlaceInTheLane_andItsAttempt() throws SQLException {
+    WorkId work = write(MINUTE);
+    String due = store.dispatch(work, "due_at");
+
+    Claim claim = worker.claim(work);
+    assertThat(worker.finish(claim, Exit.CLAIM_RELEASED)).isEqualTo(NextState.READY);
+
+    assertThat(store.dispatch(work, "due_at")).isEqualTo(due);
+    Claim next = worker.claim(work);
+    assertThat(next.attempt()).isEqualTo(claim.attempt());
+    assertThat(next.leaseGeneration()).isEqualTo(claim.leaseGeneration() + 1);
+  }
+
+  private @Nullable NextState failOnce(WorkId work) throws SQLException {
+    return worker.finish(worker.claim(work), Exit.RETRY);
+  }
+
+  private static WorkId write(RetryPolicy retry) {
+    return store.write(definition(retry));
+  }
+
+  private static WorkId writePlanned(long... minutes) {
+    WorkContract<String, String> definition = definition(MINUTE);
+    WorkId work = store.write(definition);
+    String offsets =
+        Arrays.stream(minutes)
+            .mapToObj(offset -> String.valueOf(offset * 60_000_000))
+            .collect(Collectors.joining(","));
+    store.database.unchecked(
+        "UPDATE durable.contract SET attempt_offsets = '{%s}', max_attempts = %d WHERE name = '%s'"
+            .formatted(offsets, minutes.length, definition.name()));
+    return work;
+  }
+
+  private static WorkContract<String, String> definition(RetryPolicy retry) {
+    return Store.definition(ProviderSafety.IDEMPOTENT, retry);
+  }
+
+  private static void acceptedEarlier(WorkId work, String interval) {
+    store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
+  }
+
+  private static Duration sinceReport(WorkId work) {
+    return difference("d.due_at", "max(p.settled_at)", work);
+  }
+
+  private static Duration sinceAcceptance(WorkId work) {
+    return difference("d.due_at", "max(w.enqueued_at)", work);
+  }
+
+  private static Duration difference(String later, String earlier, WorkId work) {
+    String micros =
+        store.database.queryValue(
+            """
+            SELECT (extract(epoch FROM %1$s) * 1000000)::bigint - (extract(epoch FROM %2$s) * 1000000)::bigint
+            FROM durable.dispatch d
+            JOIN durable.work w USING (scope_key, work_id)
+            JOIN durable.permit p USING (scope_key, work_id)
+            WHERE work_id = '%3$s'
+            GROUP BY d.due_at
+            """
+                .formatted(later, earlier, work));
+    return Duration.ofNanos(Long.parseLong(micros) * 1000);
+  }
+}

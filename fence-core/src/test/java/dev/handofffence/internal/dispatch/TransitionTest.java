@@ -1,0 +1,227 @@
+package dev.handofffence.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The table of protocol section 5, for every combination of what it depends on. */
+class TransitionTest {
+
+  /**
+   * The first line that fits says what becomes of the permit and the Work. Conditions that are not
+   * named do not matter.
+   */
+  private static final String TABLE =
+      """
+      SUCCEEDED   in-time                             -> applied    succeeded
+
+      SUCCEEDED   reconcile                           -> unresolved suspended/reconciliation_required
+      SUCCEEDED   manual                              -> unresolved suspended/manual_resolution
+      SUCCEEDED                                       -> unresolved suspended/ambiguous_outcome
+
+      UNKNOWN     reconcile                           -> unresolved suspended/reconciliation_required
+      UNKNOWN     manual                              -> unresolved suspended/manual_resolution
+      UNKNOWN     not-canceled in-time attempt-left   -> unresolved ready
+      UNKNOWN                                         -> unresolved suspended/ambiguous_outcome
+
+      LOST        reconcile                           -> unresolved suspended/reconciliation_required
+      LOST        manual                              -> unresolved suspended/manual_resolution
+      LOST        not-canceled in-time                -> unresolved ready
+      LOST                                            -> unresolved suspended/ambiguous_outcome
+
+      RETRY       no-doubt not-canceled in-time attempt-left -> no_effect ready
+      RETRY       repeatable not-canceled in-time attempt-left -> no_effect ready
+      RETRY       no-doubt canceled                   -> no_effect  canceled
+      RETRY       no-doubt                            -> no_effect  failed
+
+      NO_EFFECT   no-doubt canceled                   -> no_effect  canceled
+      NO_EFFECT   no-doubt                            -> no_effect  failed
+
+      CLAIM_RELEASED no-doubt not-canceled in-time       -> no_effect  ready
+      CLAIM_RELEASED repeatable not-canceled in-time     -> no_effect  ready
+      CLAIM_RELEASED no-doubt canceled                   -> no_effect  canceled
+      CLAIM_RELEASED no-doubt                            -> no_effect  failed
+
+      POSTPONED   no-doubt not-canceled in-time       -> no_effect  ready
+      POSTPONED   repeatable not-canceled in-time     -> no_effect  ready
+      POSTPONED   no-doubt canceled                   -> no_effect  canceled
+      POSTPONED   no-doubt                            -> no_effect  failed
+
+      UNAVAILABLE no-doubt not-canceled in-time       -> no_effect  ready
+      UNAVAILABLE repeatable not-canceled in-time     -> no_effect  ready
+      UNAVAILABLE no-doubt canceled                   -> no_effect  canceled
+      UNAVAILABLE no-doubt                            -> no_effect  failed
+
+      any         reconcile                           -> no_effect  suspended/reconciliation_required
+      any         manual                              -> no_effect  suspended/manual_resolution
+      any                                             -> no_effect  suspended/ambiguous_outcome
+      """;
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "EXPIRED", mode = EnumSource.Mode.EXCLUDE)
+  void endOfClaims_isFollowedByWhatTheTableSays(Exit exit) throws SQLException {
+    check(exit, TransitionTest::endTogether);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {"EXPIRED", "LOST"},
+      mode = EnumSource.Mode.EXCLUDE)
+  void endOfAClaimThatIsSentAlone_isFollowedByTheSame(Exit exit) throws SQLException {
+    check(exit, TransitionTest::endAlone);
+  }
+
+  @FunctionalInterface
+  private interface End {
+    void of(SteppedWorker worker, Exit exit, List<Claim> claims) throws SQLException;
+  }
+
+  private static void check(Exit exit, End end) throws SQLException {
+    Map<Case, Claim> claims = new LinkedHashMap<>();
+    try (SteppedWorker worker = new SteppedWorker(store)) {
+      for (ProviderSafety safety : ProviderSafety.values()) {
+        Iterator<Claim> taken = take(worker, safety, 16).iterator();
+        Case.all(exit, safety).forEach(given -> claims.put(given, taken.next()));
+      }
+      claims.forEach((given, claim) -> store.change("dispatch", claim.workId(), given.facts()));
+      end.of(worker, exit, List.copyOf(claims.values()));
+    }
+
+    assertThat(claims)
+        .allSatisfy(
+            (given, claim) ->
+                assertThat(store.permits(claim.workId()) + " " + store.state(claim.workId()))
+                    .isEqualTo(line(given)));
+  }
+
+  private static List<Claim> take(SteppedWorker worker, ProviderSafety safety, int works)
+      throws SQLException {
+    WorkContract<String, String> definition = Store.definition(safety);
+    WorkRows.of(store.database, definition).in(Store.SCOPE).write(works - 1);
+    List<ClaimedWork> taken = worker.takeBeside(store.write(definition));
+    assertThat(taken).hasSize(works);
+    return taken.stream().map(ClaimedWork::claim).toList();
+  }
+
+  /** In one batch; a success after the deadline is left out of it and sent alone. */
+  private static void endTogether(SteppedWorker worker, Exit exit, List<Claim> claims)
+      throws SQLException {
+    if (exit == Exit.LOST) {
+      claims.forEach(claim -> store.expireLease(claim.workId()));
+      assertThat(worker.settleLost(claims)).doesNotContainNull();
+      return;
+    }
+    List<@Nullable NextState> ends =
+        worker.finish(claims.stream().map(claim -> SteppedWorker.report(claim, exit)).toList());
+    for (int i = 0; i < ends.size(); i++) {
+      if (ends.get(i) == null) {
+        worker.endAlone(claims.get(i), exit);
+      }
+    }
+  }
+
+  private static void endAlone(SteppedWorker worker, Exit exit, List<Claim> claims)
+      throws SQLException {
+    for (Claim claim : claims) {
+      worker.endAlone(claim, exit);
+    }
+  }
+
+  private static String line(Case given) {
+    return TABLE
+        .lines()
+        .filter(Predicate.not(String::isBlank))
+        .map(line -> line.split("->"))
+        .filter(line -> given.words().containsAll(List.of(line[0].trim().split(" +"))))
+        .findFirst()
+        .map(line -> line[1].trim().replaceAll(" +", " "))
+        .orElseThrow();
+  }
+
+  /**
+   * What decides about a claim that ends.
+   *
+   * @param isInDoubt whether an earlier attempt may have had an effect
+   * @param isInTime whether there is time for another attempt
+   * @param hasAttempt whether the policy allows another attempt
+   */
+  private record Case(
+      Exit exit,
+      ProviderSafety safety,
+      boolean isInDoubt,
+      boolean isCanceled,
+      boolean isInTime,
+      boolean hasAttempt) {
+
+    /** Returns the sixteen combinations of the rest. */
+    static List<Case> all(Exit exit, ProviderSafety safety) {
+      return IntStream.range(0, 16)
+          .mapToObj(
+              bits ->
+                  new Case(
+                      exit,
+                      safety,
+                      (bits & 1) != 0,
+                      (bits & 2) != 0,
+                      (bits & 4) != 0,
+                      (bits & 8) != 0))
+          .toList();
+    }
+
+    /** Everything that a line of the table may say of this case. */
+    List<String> words() {
+      String policy =
+          switch (safety) {
+            case IDEMPOTENT, PROVIDER_KEYED -> "repeatable";
+            case RECONCILE_BEFORE_RETRY -> "reconcile";
+            case MANUAL_RESOLUTION -> "manual";
+          };
+      return Arrays.asList(
+          exit.name(),
+          "any",
+          policy,
+          isInDoubt ? "doubt" : "no-doubt",
+          isCanceled ? "canceled" : "not-canceled",
+          isInTime ? "in-time" : "too-late",
+          hasAttempt ? "attempt-left" : "no-attempt-left");
+    }
+
+    /** The same as columns of dispatch, for a contract with three attempts. */
+    String facts() {
+      return "ambiguous = %s, attempt = %d, cancel_requested_at = %s, deadline_at = %s"
+          .formatted(
+              isInDoubt,
+              hasAttempt ? 2 : 3,
+              isCanceled ? "clock_timestamp()" : "NULL",
+              isInTime ? "NULL" : "clock_timestamp()");
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package dev.handofffence.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.FenceException;
+import dev.handofffence.fixture.DurableDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Connections of the application's pool go back as they came, or not at all. */
+class AutocommitConnectionTest {
+
+  private final DurableDatabase database = DurableDatabase.create();
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  /** The next borrower's statements once committed one by one, where the pool resets nothing. */
+  @Test
+  void connectionOfAFailedCall_goesBackWithoutAutocommit() throws SQLException {
+    try (Connection connection = database.runtime().getConnection()) {
+      connection.setAutoCommit(false);
+
+      assertThatThrownBy(() -> fail(connection, new SQLException("locked", "55P03")))
+          .hasMessageContaining("55P03");
+
+      assertThat(connection.getAutoCommit()).isFalse();
+    }
+  }
+
+  /** It may have answers that were not read: the next borrower would take them for its own. */
+  @Test
+  void connectionOfACallWithAnError_isClosed() throws SQLException {
+    try (Connection connection = database.runtime().getConnection()) {
+      assertThatThrownBy(() -> fail(connection, new OutOfMemoryError("no heap")))
+          .isInstanceOf(OutOfMemoryError.class);
+
+      assertThat(connection.isClosed()).isTrue();
+    }
+  }
+
+  @Test
+  void poolWithoutAFreeConnection_isNamed() throws SQLException {
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setJdbcUrl(database.jdbcUrl());
+      pool.setUsername(DurableDatabase.RUNTIME);
+      pool.setPassword(DurableDatabase.PASSWORD);
+      pool.setMaximumPoolSize(1);
+      pool.setConnectionTimeout(250);
+      try (Connection taken = pool.getConnection()) {
+        assertThat(taken.isClosed()).isFalse();
+        assertThatThrownBy(() -> AutocommitConnection.with(pool, "Testing", c -> true))
+            .isInstanceOf(FenceException.class)
+            .hasMessageContaining("the pool gave no connection in time");
+      }
+    }
+  }
+
+  private static void fail(Connection connection, Throwable failure) {
+    AutocommitConnection.with(
+        new SingleConnectionDataSource(connection, true),
+        "Testing",
+        c -> {
+          if (failure instanceof Error error) {
+            throw error;
+          }
+          throw (SQLException) failure;
+        });
+  }
+}

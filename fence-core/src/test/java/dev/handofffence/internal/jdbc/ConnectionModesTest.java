@@ -1,0 +1,51 @@
+package dev.handofffence.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.fixture.DurableDatabase;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Options of the driver with which the library cannot work are refused by name, at first use. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ConnectionModesTest {
+
+  private final DurableDatabase database = DurableDatabase.create();
+
+  @AfterAll
+  void close() {
+    database.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "readOnly=true",
+        "readOnly=true readOnlyMode=always",
+        "preferQueryMode=simple",
+        "preferQueryMode=extendedCacheEverything",
+        "prepareThreshold=-1"
+      })
+  void unsupportedOption_isRefusedByName(String options) {
+    String named = options.split(" ", -1)[0];
+    try (StoreConnection host = new StoreConnection(database.runtimeWith(options.split(" ", -1)))) {
+      assertThatThrownBy(() -> host.inOneRoundTrip(connection -> connection))
+          .isInstanceOfSatisfying(
+              UnusableStoreException.class,
+              e -> assertThat(e.describe()).contains("DUR101", named));
+    }
+    assertThatThrownBy(
+            () ->
+                AutocommitConnection.with(
+                    database.runtimeWith(options.split(" ", -1)),
+                    "A test",
+                    connection -> connection))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR101")
+        .hasMessageContaining(named);
+  }
+}

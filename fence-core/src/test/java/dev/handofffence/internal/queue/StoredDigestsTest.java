@@ -1,0 +1,127 @@
+package dev.handofffence.internal.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.Fingerprint;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The fingerprint of a request and the key of its contract are kept for years. */
+class StoredDigestsTest {
+
+  private static final PayloadCodec<String> TEXT = PayloadCodecs.text();
+  private static final RetryPolicy RETRY = RetryPolicy.maxAttempts(10);
+  private static final WorkContract<String, String> BASE =
+      contract("name", TEXT, ProviderSafety.IDEMPOTENT);
+
+  @Test
+  void digests_areThoseOfTheFirstRelease() {
+    assertThat(fingerprint(BASE, "payload"))
+        .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
+    assertThat(key(BASE)).isEqualTo(-7758570691974632167L);
+    assertThat(new ContractTerms(BASE, Optional.of(plan(3))).key()).isEqualTo(7052015777992817941L);
+  }
+
+  @Test
+  void fingerprint_coversTheNameOfTheContractAndThePayload() {
+    assertThat(
+            Stream.of(
+                fingerprint(BASE, "payload"),
+                fingerprint(BASE, "payload2"),
+                fingerprint(BASE, ""),
+                fingerprint(contract("namep", TEXT, ProviderSafety.IDEMPOTENT), "ayload")))
+        .doesNotHaveDuplicates();
+  }
+
+  /** A command that is repeated after a deployment is still the same command. */
+  @Test
+  void fingerprint_doesNotCoverHowTheLibraryTries() {
+    WorkRequest<String, String> later =
+        contract("name", TEXT, ProviderSafety.RECONCILE_BEFORE_RETRY)
+            .version(2)
+            .retryPolicy(RetryPolicy.maxAttempts(30))
+            .timeout(Duration.ofHours(2))
+            .leaseDuration(Duration.ofMinutes(1))
+            .notifyOnCompletion()
+            .request("key", "payload")
+            .priority(9)
+            .deadline(Instant.parse("2030-01-01T00:00:00Z"))
+            .retryPolicy(plan(2));
+
+    assertThat(fingerprint(later)).isEqualTo(fingerprint(BASE, "payload"));
+  }
+
+  @Test
+  void contractKey_coversEveryColumnOfTheContract() {
+    Stream<Long> keys =
+        Stream.concat(
+            Stream.of(
+                    BASE,
+                    contract("other", TEXT, ProviderSafety.IDEMPOTENT),
+                    BASE.version(11),
+                    contract("name1", TEXT, ProviderSafety.IDEMPOTENT),
+                    contract("name", PayloadCodecs.json(String.class), ProviderSafety.IDEMPOTENT),
+                    WorkContract.of("name", TEXT, PayloadCodecs.bytes(), ProviderSafety.IDEMPOTENT)
+                        .retryPolicy(RETRY),
+                    contract("name", TEXT, ProviderSafety.PROVIDER_KEYED),
+                    BASE.retryPolicy(RetryPolicy.maxAttempts(9)),
+                    BASE.retryPolicy(RETRY.backoff(Duration.ofSeconds(2), RETRY.maxDelay())),
+                    BASE.retryPolicy(RETRY.backoff(RETRY.initialDelay(), Duration.ofMinutes(6))),
+                    BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(1))),
+                    BASE.retryPolicy(RETRY.maxAge(Duration.ofHours(2))),
+                    BASE.leaseDuration(Duration.ofSeconds(31)),
+                    BASE.timeout(Duration.ofHours(2)),
+                    BASE.notifyOnCompletion())
+                .map(StoredDigestsTest::key),
+            Stream.of(
+                    plan(1),
+                    plan(2),
+                    RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(Duration.ofDays(2)),
+                    RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofSeconds(61)))
+                        .maxAge(Duration.ofDays(1)))
+                .map(plan -> new ContractTerms(BASE, Optional.of(plan)).key()));
+
+    assertThat(keys).hasSize(19).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void equalContracts_haveOneKey() {
+    assertThat(key(contract("name", TEXT, ProviderSafety.IDEMPOTENT))).isEqualTo(key(BASE));
+  }
+
+  private static WorkContract<String, String> contract(
+      String name, PayloadCodec<String> payload, ProviderSafety safety) {
+    return WorkContract.of(name, payload, TEXT, safety).retryPolicy(RETRY);
+  }
+
+  private static RetryPolicy plan(int attempts) {
+    return RetryPolicy.schedule(
+            Stream.iterate(Duration.ZERO, d -> d.plusSeconds(60)).limit(attempts).toList())
+        .maxAge(Duration.ofDays(1));
+  }
+
+  private static long key(WorkContract<?, ?> definition) {
+    return new ContractTerms(definition, Optional.empty()).key();
+  }
+
+  private static String fingerprint(WorkContract<String, String> contract, String payload) {
+    return fingerprint(contract.request("key", payload));
+  }
+
+  private static String fingerprint(WorkRequest<String, String> request) {
+    byte[] payload = request.payload().getBytes(StandardCharsets.UTF_8);
+    return HexFormat.of().formatHex(Fingerprint.of(request.contract().name(), payload));
+  }
+}

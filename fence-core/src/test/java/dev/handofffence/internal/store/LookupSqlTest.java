@@ -1,0 +1,86 @@
+package dev.handofffence.internal.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.WorkRows;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class LookupSqlTest {
+
+  private static final ScopeId TENANT = ScopeId.of("tenant-a");
+  private static final WorkContract<String, String> SEND =
+      WorkContract.of("send", String.class, String.class, ProviderSafety.IDEMPOTENT);
+
+  private final DurableDatabase database = DurableDatabase.create();
+
+  @AfterEach
+  void close() {
+    database.close();
+  }
+
+  /** Until ANALYZE has run again, plans are made for the tenant of yesterday. */
+  @Test
+  void oneWork_isFoundWithoutReadingTheOthersOfATenantThatHasGrown() throws SQLException {
+    WorkRows rows = WorkRows.of(database, SEND).in(TENANT);
+    WorkId only = rows.write();
+    database.execute("VACUUM ANALYZE");
+    try (Connection before = database.runtime().getConnection()) {
+      for (int i = 0; i < 12; i++) {
+        find(before, only);
+      }
+      long few = find(before, only);
+
+      rows.write(20_000);
+      WorkId wanted = rows.write();
+      rows.write(20_000);
+
+      assertThat(find(before, wanted)).as("with its old plan").isLessThan(few + 50);
+      try (Connection after = database.runtime().getConnection()) {
+        assertThat(find(after, wanted)).as("with a new plan").isLessThan(few + 50);
+      }
+    }
+  }
+
+  @Test
+  void settingsOfTheCallersTransaction_stayAsTheyWere() throws SQLException {
+    WorkId work = WorkRows.of(database, SEND).in(TENANT).write();
+    try (Connection connection = database.runtime().getConnection();
+        var statement = connection.createStatement()) {
+      connection.setAutoCommit(false);
+      statement.execute("SET LOCAL durable.scopes = '{7}'");
+      find(connection, work);
+      try (var row =
+          statement.executeQuery(
+              "SELECT current_setting('durable.scopes') || current_setting('enable_seqscan')")) {
+        row.next();
+        assertThat(row.getString(1)).isEqualTo("{7}on");
+      }
+      connection.rollback();
+    }
+  }
+
+  /** Returns how many pages of tables and indexes that reads. */
+  private long find(Connection connection, WorkId work) throws SQLException {
+    long before = pages(connection);
+    assertThat(
+            LookupSql.find(connection, ScopeKey.of(TENANT), work.value().toString(), SEND.name()))
+        .isPresent();
+    return pages(connection) - before;
+  }
+
+  private long pages(Connection connection) throws SQLException {
+    try (var statement = connection.createStatement()) {
+      statement.execute("SELECT pg_stat_force_next_flush()");
+    }
+    return Long.parseLong(
+        database.queryValue(
+            "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
+                + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
+  }
+}

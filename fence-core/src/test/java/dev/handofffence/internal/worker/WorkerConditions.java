@@ -1,0 +1,18 @@
+package dev.handofffence.internal.worker;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+
+/** Waits for what a thread of the worker brings about. */
+final class WorkerConditions {
+
+  private WorkerConditions() {}
+
+  static void until(Callable<Boolean> condition) {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(5))
+        .pollInterval(Duration.ofMillis(2))
+        .until(condition);
+  }
+}

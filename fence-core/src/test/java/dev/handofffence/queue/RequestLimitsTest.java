@@ -1,0 +1,189 @@
+package dev.handofffence.queue;
+
+import static dev.handofffence.queue.Requests.SCOPE;
+import static dev.handofffence.queue.Requests.SEND;
+import static dev.handofffence.queue.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.CountingConnections;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.Enqueuer;
+import dev.handofffence.internal.queue.Request;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** What is wrong with a request is said before anything is sent (DUR100), without the value. */
+class RequestLimitsTest {
+
+  /** There is no database: whatever opened a connection would fail with DUR103. */
+  private final CountingConnections nowhere = new CountingConnections(new PGSimpleDataSource());
+
+  @Test
+  void payloadOverTheLimit_isRefusedAndOneAtTheLimitIsNot() {
+    assertInvalid(
+        () -> acceptance(10).enqueue(request("c1", "k1", "elevenbytes")),
+        "payload of 11 bytes; allowed are 10");
+    assertThatThrownBy(() -> acceptance(11).enqueue(request("c1", "k1", "elevenbytes")))
+        .hasMessageContaining("DUR103");
+  }
+
+  @Test
+  void standardLimit_isOneMebibyte() {
+    assertThat(EnqueueLimits.standard().maxPayloadBytes()).isEqualTo(1_048_576);
+    assertInvalid(() -> new EnqueueLimits(0), "maxPayloadBytes is 0");
+    assertInvalid(() -> new EnqueueLimits(Integer.MAX_VALUE), "maxPayloadBytes is 2147483647");
+  }
+
+  @Test
+  void codecThatFails_isTheCause() {
+    PayloadCodec<String> broken =
+        new PayloadCodec<>() {
+          @Override
+          public String format() {
+            return "broken";
+          }
+
+          @Override
+          public byte[] encode(String value) {
+            throw new IllegalStateException("secret " + value);
+          }
+
+          @Override
+          public String decode(byte[] bytes) {
+            return "";
+          }
+        };
+
+    assertThatThrownBy(
+            () ->
+                acceptance(10)
+                    .enqueue(
+                        new Request(
+                            SCOPE,
+                            WorkContract.of(
+                                    "c", broken, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT)
+                                .request("k1", "payload"))))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR100")
+        .hasMessageContaining("the payload codec of c/1 failed")
+        .hasMessageNotContaining("secret")
+        .hasRootCauseMessage("secret payload");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "with space", "ümlaut", "semi;colon", "new\nline", "nul\0"})
+  void identifiersOfAnotherForm_areRefusedWithoutBeingRepeated(String value) {
+    for (ThrowingCallable made :
+        List.<ThrowingCallable>of(
+            () -> ScopeId.of(value),
+            () -> SEND.request(value, "x"),
+            () -> SEND.request("k1", "x").commandId(value),
+            () -> SEND.request("k1", "x").header(value, "x"),
+            () -> contract(value))) {
+      assertInvalid(made, "of " + value.length() + " characters");
+    }
+  }
+
+  @Test
+  void identifiersThatAreTooLong_areRefused() {
+    String longest = "x".repeat(200);
+    assertThat(ScopeId.of(longest).value()).isEqualTo(longest);
+    assertInvalid(() -> ScopeId.of(longest + "x"), "201 characters");
+    assertInvalid(() -> contract(longest + "x"), "201 characters");
+    assertInvalid(() -> SEND.request(longest + "x", "x"), "201 characters");
+  }
+
+  @Test
+  void formatOfACodec_isCheckedWhenTheDefinitionIsBuilt() {
+    PayloadCodec<String> named =
+        new PayloadCodec<>() {
+          @Override
+          public String format() {
+            return "Not A Format";
+          }
+
+          @Override
+          public byte[] encode(String value) {
+            return new byte[0];
+          }
+
+          @Override
+          public String decode(byte[] bytes) {
+            return "";
+          }
+        };
+
+    assertInvalid(
+        () -> WorkContract.of("n", named, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT),
+        "format of the payload codec");
+  }
+
+  @Test
+  void numbersAndTimesOutOfRange_areRefused() {
+    var request = SEND.request("k1", "x");
+
+    assertInvalid(() -> request.priority(10), "priority is 10");
+    assertInvalid(() -> request.priority(-1), "priority is -1");
+    assertInvalid(() -> request.delay(Duration.ofNanos(-1)), "delay is");
+    assertInvalid(() -> request.delay(Duration.ofDays(367)), "delay is");
+    assertInvalid(() -> request.deadline(Instant.MAX), "deadline is");
+    assertInvalid(() -> request.deadline(Instant.MIN), "deadline is");
+    assertInvalid(
+        () -> request.delay(Duration.ofSeconds(1)).retryPolicy(plan(Duration.ZERO)),
+        "a delay together with an attempt plan");
+    assertInvalid(() -> request.header("h", "x".repeat(1_001)), "headers; allowed are 20");
+    assertInvalid(() -> RetryPolicy.maxAttempts(0), "attempts is 0");
+  }
+
+  @Test
+  void attemptPlansOfAnotherForm_areRefused() {
+    assertInvalid(() -> plan(), "0 times");
+    assertInvalid(() -> plan(Duration.ofMillis(1)), "must be zero");
+    assertInvalid(() -> plan(Duration.ZERO, Duration.ZERO), "not after the one before");
+    assertInvalid(() -> plan(Duration.ZERO, Duration.ofNanos(1)), "microseconds");
+    assertInvalid(() -> plan(Duration.ZERO, Duration.ofDays(4000)), "allowed are up to PT87840H");
+    assertInvalid(
+        () -> plan(Duration.ZERO, Duration.ofDays(1)).maxAge(Duration.ofDays(1)),
+        "not after the last time");
+  }
+
+  private Enqueuer acceptance(int maxPayloadBytes) {
+    return new Enqueuer(
+        StoreIdentity.of(UUID.randomUUID(), UUID.randomUUID()),
+        nowhere,
+        new EnqueueLimits(maxPayloadBytes),
+        true);
+  }
+
+  private static RetryPolicy plan(Duration... offsets) {
+    return RetryPolicy.schedule(List.of(offsets));
+  }
+
+  private static WorkContract<String, String> contract(String name) {
+    return WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT);
+  }
+
+  private void assertInvalid(ThrowingCallable call, String observed) {
+    assertThatThrownBy(call)
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR100")
+        .hasMessageContaining(observed);
+    assertThat(nowhere.opened()).as("connections").isZero();
+  }
+}

@@ -1,0 +1,101 @@
+package dev.handofffence.queue;
+
+import static dev.handofffence.queue.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.fixture.CallerSession;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The caller's {@code durable.scopes} after an acceptance: as it was before. */
+class ScopeSettingTest {
+
+  private final EnqueueFixture fixture = new EnqueueFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  @Test
+  void noScopeBefore_noneAfter() throws SQLException {
+    try (CallerSession caller = CallerSession.open(fixture.database())) {
+      accept(caller, "c1");
+      assertThat(caller.scopes()).isEmpty();
+      assertThat(caller.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("0");
+    }
+  }
+
+  @Test
+  void anotherScopeBefore_thatOneAfter() throws SQLException {
+    try (CallerSession caller = CallerSession.open(fixture.database())) {
+      caller.execute("SELECT set_config('durable.scopes', '{1}', true)");
+      accept(caller, "c1");
+      accept(caller, "c2");
+      assertThat(caller.scopes()).isEqualTo("{1}");
+    }
+  }
+
+  @Test
+  void scopesOfABatch_areNotVisibleAfterwards() throws SQLException {
+    try (CallerSession caller = CallerSession.open(fixture.database())) {
+      fixture.acceptance().enqueueAll(caller.connection(), Requests.inScopes(3, "c1"));
+      assertThat(caller.scopes()).isEmpty();
+      assertThat(caller.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("0");
+    }
+  }
+
+  @Test
+  void scopeOfTheSession_survivesTheTransaction() throws SQLException {
+    try (CallerSession caller = CallerSession.open(fixture.database())) {
+      caller.execute("SELECT set_config('durable.scopes', '{2}', false)");
+      caller.commit();
+      accept(caller, "c1");
+      assertThat(caller.scopes()).isEqualTo("{2}");
+      caller.commit();
+      assertThat(caller.scopes()).isEqualTo("{2}");
+    }
+  }
+
+  @Test
+  void pooledConnection_isReusedWithoutATrace() throws SQLException {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(fixture.database().runtime());
+    config.setMaximumPoolSize(1);
+    config.setAutoCommit(false);
+    try (HikariDataSource pool = new HikariDataSource(config)) {
+      for (String command : List.of("c1", "c2", "c3")) {
+        try (Connection connection = pool.getConnection()) {
+          fixture
+              .acceptance()
+              .enqueue(connection, request(command, command, "payload"))
+              .orElseThrow();
+          connection.commit();
+        }
+        try (Connection next = pool.getConnection();
+            var statement = next.createStatement();
+            var rows =
+                statement.executeQuery(
+                    "SELECT coalesce(current_setting('durable.scopes', true), ''), (SELECT count(*) FROM durable.work)")) {
+          rows.next();
+          assertThat(rows.getString(1)).isEmpty();
+          assertThat(rows.getInt(2)).isZero();
+          next.rollback();
+        }
+      }
+    }
+    assertThat(fixture.database().queryValue("SELECT count(*) FROM durable.work")).isEqualTo("3");
+  }
+
+  private void accept(CallerSession caller, String command) {
+    fixture
+        .acceptance()
+        .enqueue(caller.connection(), request(command, "k" + command, "payload"))
+        .orElseThrow();
+  }
+}

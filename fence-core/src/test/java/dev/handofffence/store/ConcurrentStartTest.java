@@ -1,0 +1,139 @@
+package dev.handofffence.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.admin.RoleNames;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.testing.PostgresServer;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+
+/** Instances of an application that start at the same time, each of which sets the store up. */
+class ConcurrentStartTest {
+
+  private static final int INSTANCES = 8;
+
+  private static final RoleNames ROLES =
+      new RoleNames(
+              DurableDatabase.OWNER,
+              DurableDatabase.DISPATCHER,
+              DurableDatabase.RUNTIME,
+              DurableDatabase.OPERATOR)
+          .withRetention(DurableDatabase.RETENTION);
+
+  private final PostgresServer server = PostgresServer.shared();
+
+  private interface Step {
+    void run() throws Exception;
+  }
+
+  @Test
+  void instances_migrateAndGrantAnEmptyDatabaseTogether() throws Exception {
+    String name = server.createDatabase();
+    try {
+      DataSource superuser = server.superuser(name);
+      run(superuser, DurableDatabase.script("create-example-roles.sql"));
+
+      together(
+          () -> {
+            DurableDatabase.flyway(superuser).migrate();
+            StoreAdministration store =
+                StoreAdministration.of(
+                    PostgresServer.actingAs(DurableDatabase.OWNER, server.superuser(name)));
+            store.grantRoles(ROLES);
+            assertThat(store.status().outstanding()).isEmpty();
+          });
+    } finally {
+      server.dropDatabase(name);
+    }
+  }
+
+  @Test
+  void grants_areTriedAgainWhenAnotherSessionHasChangedPrivilegesMeanwhile() throws Exception {
+    try (DurableDatabase database = DurableDatabase.create();
+        CompetingTransaction rival = CompetingTransaction.open(database)) {
+      rival.execute("GRANT SELECT ON durable.work TO CURRENT_USER");
+      CompletableFuture<Void> granting =
+          started(() -> StoreAdministration.of(database.owner()).grantRoles(ROLES));
+      Waits.untilWaiting(database, 1);
+
+      rival.commit();
+
+      granting.get(300, TimeUnit.SECONDS);
+    }
+  }
+
+  /** Roles belong to the whole server, and no lock of a database keeps two databases apart. */
+  @RepeatedTest(3)
+  void exampleRoles_areCreatedFromSeveralDatabasesTogether() throws Exception {
+    String prefix = "fence_it_" + UUID.randomUUID().toString().substring(0, 8);
+    String script =
+        DurableDatabase.script("create-example-roles.sql").replace("= 'fence_it", "= '" + prefix);
+    List<String> databases = IntStream.range(0, 4).mapToObj(n -> server.createDatabase()).toList();
+    try {
+      CyclicBarrier start = new CyclicBarrier(databases.size());
+      CompletableFuture.allOf(
+              databases.stream()
+                  .map(
+                      name ->
+                          started(
+                              () -> {
+                                start.await();
+                                run(server.superuser(name), script);
+                              }))
+                  .toArray(CompletableFuture[]::new))
+          .get(300, TimeUnit.SECONDS);
+    } finally {
+      databases.forEach(server::dropDatabase);
+      run(
+          server.superuser("postgres"),
+          "DROP ROLE IF EXISTS %1$s_owner, %1$s_dispatcher, %1$s_runtime, %1$s_operator, %1$s_retention"
+              .formatted(prefix));
+    }
+  }
+
+  private static void together(Step step) throws Exception {
+    CyclicBarrier start = new CyclicBarrier(INSTANCES);
+    CompletableFuture.allOf(
+            IntStream.range(0, INSTANCES)
+                .mapToObj(
+                    n ->
+                        started(
+                            () -> {
+                              start.await();
+                              step.run();
+                            }))
+                .toArray(CompletableFuture[]::new))
+        .get(300, TimeUnit.SECONDS);
+  }
+
+  private static CompletableFuture<Void> started(Step step) {
+    return Background.run(
+        () -> {
+          try {
+            step.run();
+          } catch (Exception e) {
+            throw new IllegalStateException(e);
+          }
+        });
+  }
+
+  private static void run(DataSource source, String sql) throws SQLException {
+    try (var connection = source.getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+}

@@ -1,0 +1,369 @@
+package dev.handofffence.store;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Attempt;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.queue.Enqueued;
+import dev.handofffence.internal.queue.Request;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.OperatorFixture;
+import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.WorkFilter;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Old Work goes; what recognises its commands stays for longer; nothing else is touched. */
+class RetentionTest {
+
+  private static final RetentionPolicy POLICY =
+      RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(365));
+  private static final WorkContract<String, String> DEFINITION =
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+
+  private final OperatorFixture scene = new OperatorFixture();
+  private final ScopeId scope = Store.newScope();
+  private final StoreRetention retention = StoreRetention.of(scene.store.database.retention());
+  private final DatabaseClock clock = DatabaseClock.stop(scene.store.database);
+
+  @AfterEach
+  void close() {
+    scene.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
+  void finishedWork_isRemovedWholeOnceItIsOld(At at) {
+    WorkId old = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(31));
+    WorkId recent = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+
+    RetentionResult result = run();
+
+    assertThat(result.removedWork()).isEqualTo(1);
+    assertThat(result.removedKeys()).isZero();
+    assertThat(rowsOf(old)).isEqualTo("identity 1, others 0");
+    assertThat(scene.find(scope, recent)).isPresent();
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"SUCCEEDED", "FAILED", "CANCELED"})
+  void workThatHasNotEnded_staysHoweverOld(At at) {
+    WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(10_000));
+    String before = scene.store.everythingOf(work);
+
+    assertThat(run().removedWork()).isZero();
+
+    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
+    assertThat(rowsOf(work)).startsWith("identity 1");
+  }
+
+  @Test
+  void workThatRunsAgain_stays() {
+    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    assertDone(scene.retry(scope, work));
+    clock.advance(Duration.ofDays(31));
+
+    assertThat(run().removedWork()).isZero();
+
+    assertThat(scene.store.state(work)).isEqualTo("ready");
+  }
+
+  /** Beside ten million finished Works, a daily pass must touch those of a day. */
+  @Test
+  void whatWasRemoved_isNotLookedAtAgain() {
+    scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    scene.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(31));
+    assertThat(run().examined()).isEqualTo(2);
+
+    assertThat(run().examined()).isZero();
+  }
+
+  @Test
+  void removedWork_isAbsentForOperators() {
+    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(31));
+    run();
+
+    assertThat(scene.retry(scope, work)).hasToString("0 changed");
+    assertThat(scene.operator().list(WorkFilter.all().withScope(scope.value()), 1_000)).isEmpty();
+  }
+
+  @Test
+  void repeatedCommandAfterRetention_isStillADuplicateWithTheOriginalIds() {
+    Request request = new Request(scope, DEFINITION.request("k-1", "a note"));
+    Enqueued first = accept(request);
+    scene.takeTo(At.SUCCEEDED, scope, new WorkId(first.workId()));
+    clock.advance(Duration.ofDays(364));
+    assertThat(run().removedWork()).isEqualTo(1);
+
+    Enqueued again = accept(request);
+
+    assertThat(again).isEqualTo(new Enqueued(first.workId(), true, WorkState.SUCCEEDED));
+    assertThat(scene.find(scope, new WorkId(first.workId()))).isEmpty();
+    assertThat(
+            scene
+                .store
+                .enqueuer()
+                .enqueue(new Request(scope, DEFINITION.request("k-1", "another note"))))
+        .isEqualTo(OperationResult.failure(Problem.IDEMPOTENCY_CONFLICT));
+
+    clock.advance(Duration.ofDays(2));
+    assertThat(run().removedKeys()).isEqualTo(1);
+    Enqueued afterwards = accept(request);
+    assertThat(afterwards.isDuplicate()).isFalse();
+    assertThat(afterwards.workId()).isNotEqualTo(first.workId());
+  }
+
+  private Enqueued accept(Request request) {
+    return scene.store.enqueuer().enqueue(request).orElseThrow();
+  }
+
+  @Test
+  void identity_outlivesItsWindowAsLongAsItsWork() {
+    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    clock.advance(Duration.ofDays(10_000));
+
+    assertThat(run().removedKeys()).isZero();
+
+    assertThat(rowsOf(work)).startsWith("identity 1");
+  }
+
+  @Test
+  void operatorsCommand_isRememberedForTheIdentityWindow() {
+    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    AuditInfo decision = TICKET.commandId("INC-1");
+    assertDone(scene.operator().cancel(about(scope, work), decision));
+    clock.advance(Duration.ofDays(100));
+    assertThat(run().removedWork()).isEqualTo(1);
+
+    assertDone(scene.operator().cancel(about(scope, work), decision));
+
+    clock.advance(Duration.ofDays(300));
+    assertThat(run().removedCommands()).isEqualTo(1);
+    assertThat(scene.operator().cancel(about(scope, work), decision)).hasToString("0 changed");
+  }
+
+  @Test
+  void worker_isForgottenOnceItIsLongGone_unlessItHoldsALease() {
+    WorkId work = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID gone = worker("31 days", "gen_random_uuid()");
+    UUID recent = worker("29 days", "gen_random_uuid()");
+    UUID owner =
+        worker(
+            "31 days", "(SELECT lease_owner FROM durable.dispatch WHERE work_id = '" + work + "')");
+
+    assertThat(run().removedWorkers()).isEqualTo(1);
+
+    assertThat(workers()).contains(recent.toString(), owner.toString());
+    assertThat(workers()).doesNotContain(gone.toString());
+
+    scene.store.database.execute(
+        "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp()");
+    assertThat(run().removedWorkers()).isEqualTo(1);
+    assertThat(workers()).isEqualTo(recent.toString());
+  }
+
+  @Test
+  void workerThatReportsJustNow_isNotForgotten() throws Exception {
+    UUID back = worker("31 days", "gen_random_uuid()");
+    try (Connection reports = scene.store.database.superuser().getConnection();
+        var statement = reports.createStatement()) {
+      reports.setAutoCommit(false);
+      statement.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
+      Background<RetentionResult> run = Background.start(this::run);
+      Waits.untilWaiting(scene.store.database, 1);
+      reports.commit();
+
+      assertThat(run.result().removedWorkers()).isZero();
+    }
+    assertThat(workers()).isEqualTo(back.toString());
+  }
+
+  @Test
+  void states_chooseWhatIsRemoved() {
+    WorkId succeeded = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    WorkId failed = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(31));
+
+    RetentionResult result =
+        retention.run(
+            POLICY.onlyStates(EnumSet.of(WorkState.SUCCEEDED)), RetentionPosition.START, 1_000);
+
+    assertThat(result.removedWork()).isEqualTo(1);
+    assertThat(scene.find(scope, succeeded)).isEmpty();
+    assertThat(scene.find(scope, failed)).isPresent();
+  }
+
+  @Test
+  void passes_areBoundedAndGoOnWhereTheLastOneEnded() {
+    List<ScopeId> scopes = List.of(ScopeId.of("a"), ScopeId.of("b"), ScopeId.of("c"));
+    for (ScopeId each : scopes) {
+      for (int i = 0; i < 3; i++) {
+        scene.workAt(At.FAILED, each, ProviderSafety.PROVIDER_KEYED);
+      }
+    }
+    clock.advance(Duration.ofDays(31));
+
+    List<Long> removed = new ArrayList<>();
+    Optional<RetentionPosition> at = Optional.of(RetentionPosition.START);
+    int passes = 0;
+    while (at.isPresent() && passes++ < 50) {
+      RetentionResult result = retention.run(POLICY, at.get(), 2);
+      assertThat(result.examined()).isLessThanOrEqualTo(2);
+      removed.add(result.removedWork());
+      at = result.next();
+    }
+
+    assertThat(removed.stream().mapToLong(Long::longValue).sum()).isEqualTo(9);
+    assertThat(removed).allMatch(count -> count <= 2);
+    assertThat(passes).isLessThan(50);
+    assertThat(scene.store.database.queryValue("SELECT count(payload) FROM durable.work"))
+        .isEqualTo("0");
+    assertThat(scene.store.database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("9");
+  }
+
+  @Test
+  void lockedWork_isPassedOver() throws SQLException {
+    WorkId held = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    WorkId free = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    clock.advance(Duration.ofDays(31));
+    try (CallerSession other = CallerSession.open(scene.store.database)) {
+      other.execute(OperatorFixture.show(scope));
+      other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
+
+      assertThat(run().removedWork()).isEqualTo(1);
+      assertThat(scene.find(scope, free)).isEmpty();
+    }
+    assertThat(run().removedWork()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT * FROM durable.work",
+        "DELETE FROM durable.work",
+        "DELETE FROM durable.work_event",
+        "SELECT * FROM durable.work_history",
+        "UPDATE durable.work SET payload = NULL",
+        "DELETE FROM durable.worker",
+        "SELECT * FROM durable.scope",
+        "SELECT durable.show_next_scope(0)",
+        "SELECT durable.lock_exclusively(1, interval '1 s')",
+        "SET ROLE fence_it_owner"
+      })
+  void retentionRole_mayNot(String command) {
+    assertThat(Attempt.of(scene.store.database.retention(), OperatorFixture.show(scope), command))
+        .isEqualTo("42501");
+  }
+
+  @Test
+  void otherRoles_mayNotRemove() {
+    String remove =
+        "SELECT * FROM durable.remove_finished_work(86400, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10)";
+    String forget =
+        "SELECT * FROM durable.remove_expired_keys(8640000, 0, '00000000-0000-0000-0000-000000000000', 10)";
+    String workers = "SELECT durable.remove_workers(86400, 10)";
+
+    for (String call : List.of(remove, forget, workers)) {
+      assertThat(Attempt.of(scene.store.database.retention(), call)).isEqualTo(Attempt.OK);
+      assertThat(Attempt.of(scene.store.database.runtime(), call)).isEqualTo("42501");
+      assertThat(Attempt.of(scene.store.database.operator(), call)).isEqualTo("42501");
+      assertThat(Attempt.of(scene.store.database.dispatcher(), call)).isEqualTo("42501");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "durable.remove_finished_work(3599, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_finished_work(86400, '{failed,suspended}', 0, '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_finished_work(86400, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10001)",
+        "durable.remove_expired_keys(604799, 0, '00000000-0000-0000-0000-000000000000', 10)",
+        "durable.remove_workers(3599, 10)",
+        "durable.remove_workers(3600, 10001)",
+      })
+  void functions_refuseWhatThePolicyRefuses(String call) {
+    assertThat(Attempt.of(scene.store.database.retention(), "SELECT * FROM " + call))
+        .isEqualTo("22023");
+  }
+
+  @Test
+  void policy_keepsIdentitiesLongerThanWork() {
+    assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30)))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR100")
+        .hasMessageContaining("not longer");
+    assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(6)))
+        .hasMessageContaining("identity window");
+    assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofMinutes(59), Duration.ofDays(30)))
+        .hasMessageContaining("work window");
+    assertThatThrownBy(() -> POLICY.onlyStates(Set.of(WorkState.SUSPENDED)))
+        .hasMessageContaining("states");
+  }
+
+  /** Registers one that was heard of so long ago. */
+  private UUID worker(String ago, String id) {
+    return UUID.fromString(
+        scene.store.database.queryValue(
+            """
+            INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, heartbeat_at)
+            VALUES (%s, gen_random_uuid(), 'gone', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
+            """
+                .formatted(id, ago)));
+  }
+
+  private String workers() {
+    return scene.store.database.queryValue(
+        "SELECT string_agg(worker_id::text, ' ') FROM durable.worker");
+  }
+
+  private RetentionResult run() {
+    return retention.run(POLICY, RetentionPosition.START, 10_000);
+  }
+
+  private String rowsOf(WorkId work) {
+    return scene.store.database.queryValue(
+        """
+        SELECT format('identity %%s, others %%s',
+            (SELECT count(*) FROM durable.work WHERE work_id = '%1$s'),
+            (SELECT count(payload) FROM durable.work WHERE work_id = '%1$s')
+            + (SELECT count(*) FROM durable.permit WHERE work_id = '%1$s')
+            + (SELECT count(*) FROM durable.work_event WHERE work_id = '%1$s')
+            + (SELECT count(*) FROM durable.work_history WHERE work_id = '%1$s'))
+        """
+            .formatted(work));
+  }
+}

@@ -1,0 +1,102 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.FenceException;
+import dev.handofffence.HandoffFence;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.testing.WireProxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** A handoff in a database that was not named is refused before anything is asked of it. */
+class AllowedEndpointTest {
+
+  private static Store store;
+  private static WireProxy proxy;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+    proxy = store.database.proxy();
+  }
+
+  @AfterAll
+  static void close() {
+    proxy.close();
+    store.close();
+  }
+
+  @Test
+  void endpointOfTheRuntime_isAllowed() {
+    assertThat(handOff(store.database.runtime())).isNull();
+  }
+
+  @Test
+  void otherWayToTheDatabase_isAllowed_whenItIsNamed() {
+    PGSimpleDataSource pooler =
+        (PGSimpleDataSource) store.database.through(proxy, DurableDatabase.RUNTIME);
+
+    assertThat(handOff(pooler, pooler.getUrl())).isNull();
+  }
+
+  @Test
+  void otherWayToTheDatabase_isRefused_whenItIsNotNamed() {
+    assertThat(handOff(store.database.through(proxy, DurableDatabase.RUNTIME)))
+        .isInstanceOfSatisfying(
+            FenceException.class,
+            refused -> assertThat(refused.problem()).isEqualTo(Problem.STORE_MISMATCH));
+  }
+
+  /** Returns what the fence threw; null when it prepared the handoff. */
+  private static @Nullable Throwable handOff(DataSource application, String... allowed) {
+    AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
+    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkQueue.Builder queue = WorkQueue.builder(store.database.runtime());
+    for (String url : allowed) {
+      queue.allowEndpoint(url);
+    }
+    WorkerBuilder worker =
+        new WorkerBuilder(queue.build())
+            .dispatcher(store.database.dispatcher())
+            .register(
+                Body.executor(
+                    definition,
+                    work -> {
+                      thrown.set(catchThrowable(() -> handOff(work.fence(), application)));
+                      return WorkExit.retryBeforeEffect("asked");
+                    }));
+    store.enqueue(definition);
+    assertThat(worker.run(RunLimits.of(1)).attempts()).isOne();
+    return thrown.get();
+  }
+
+  private static void handOff(HandoffFence fence, DataSource application) throws SQLException {
+    try (Connection connection = application.getConnection()) {
+      connection.setAutoCommit(false);
+      OperationResult<?> decision =
+          fence.execute(connection, (transaction, token) -> true, CancellationToken.none());
+      connection.rollback();
+      assertThat(decision.isSuccess()).isTrue();
+    }
+  }
+}

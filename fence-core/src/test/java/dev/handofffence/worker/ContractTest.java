@@ -1,0 +1,153 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Work that this runtime cannot run is left or suspended, before any permit, and nothing is lost.
+ */
+class ContractTest {
+
+  private static final Body<String, String> SENDS = work -> WorkExit.succeeded("sent");
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @Test
+  void unregisteredContract_isNotEvenDiscovered() {
+    WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker = store.worker(known, SENDS);
+    WorkId work = store.enqueue(unknown);
+
+    assertThat(worker.run(RunLimits.of(8)))
+        .isEqualTo(new RunCounts(0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+    assertThat(store.state(work)).isEqualTo("ready");
+    assertThat(store.isDispatched(work)).isTrue();
+  }
+
+  @Test
+  void executorThatIsRegisteredAfterAPass_runsInTheNextOne() {
+    WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker = store.worker(first, SENDS);
+    worker.run(RunLimits.of(8));
+    WorkId work = store.enqueue(second);
+
+    worker.register(Body.executor(second, SENDS)).run(RunLimits.of(8));
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void otherVersion_isLeftToARuntimeThatHasIt() {
+    WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> newer = older.version(2);
+    WorkerBuilder oldRuntime = store.worker(older, SENDS);
+    WorkId newWork = store.enqueue(newer);
+    WorkId oldWork = store.enqueue(older);
+
+    oldRuntime.run(RunLimits.of(8));
+
+    assertThat(store.state(oldWork)).isEqualTo("succeeded");
+    assertThat(store.state(newWork)).isEqualTo("ready");
+  }
+
+  @Test
+  void payloadThatCannotBeDecodedHere_isLeftToOthers() {
+    WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkId work = store.enqueue(good);
+
+    runWith(good, new UndecodableText("text"));
+
+    assertLeftToOthers(work, "payload_undecodable");
+  }
+
+  @Test
+  void payloadOfAnotherFormat_isLeftToOthers() {
+    WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkId work = store.enqueue(good);
+
+    runWith(good, new UndecodableText("other"));
+
+    assertLeftToOthers(work, "payload_format_unknown");
+  }
+
+  @Test
+  void payloadThatWasChangedInTheStore_isNotRun() {
+    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkId work = store.enqueue(definition);
+    store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
+
+    store.worker(definition, SENDS).run(RunLimits.of(8));
+
+    assertLeftToOthers(work, "payload_hash_mismatch");
+  }
+
+  @Test
+  void resultThatCannotBeEncoded_isAnUnknownOutcome() {
+    WorkContract<String, String> definition =
+        WorkContract.of(
+            "notes.unencodable",
+            PayloadCodecs.text(),
+            new UndecodableText("text"),
+            ProviderSafety.MANUAL_RESOLUTION);
+    WorkerBuilder worker = store.worker(definition, SENDS);
+    WorkId work = store.enqueue(definition);
+
+    worker.run(RunLimits.of(8));
+
+    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
+    assertThat(store.permits(work)).isEqualTo("unresolved");
+    assertThat(store.history(work)).endsWith("suspended:result_unencodable");
+  }
+
+  private static void runWith(WorkContract<String, String> accepted, PayloadCodec<String> payload) {
+    WorkContract<String, String> deployed =
+        WorkContract.of(accepted.name(), payload, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
+    store.worker(deployed, SENDS).run(RunLimits.of(8));
+  }
+
+  private static void assertLeftToOthers(WorkId work, String code) {
+    assertThat(store.state(work)).isEqualTo("ready");
+    assertThat(store.permits(work)).isEqualTo("no_effect");
+    assertThat(store.history(work)).isEqualTo("accepted permitted no_effect:" + code);
+    assertThat(store.dispatch(work, "attempt")).as("costs no attempt").isEqualTo("0");
+  }
+
+  private record UndecodableText(String format) implements PayloadCodec<String> {
+    @Override
+    public byte[] encode(String value) {
+      throw new IllegalArgumentException("cannot encode");
+    }
+
+    @Override
+    public String decode(byte[] bytes) {
+      throw new IllegalArgumentException("cannot decode");
+    }
+  }
+}

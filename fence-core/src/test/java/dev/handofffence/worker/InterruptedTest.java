@@ -1,0 +1,126 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Interrupts stop threads; they say nothing about a contract, and nothing about an effect. */
+class InterruptedTest {
+
+  private final Store store = new Store();
+  private final WorkContract<String, String> definition =
+      Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void interruptedExecutor_isAmbiguousAndTheThreadStaysInterrupted() {
+    AtomicBoolean interrupted = new AtomicBoolean();
+
+    WorkId work =
+        run(
+            given -> {
+              throw new InterruptedException("in the middle of a call");
+            },
+            interrupted);
+
+    assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
+    assertThat(store.history(work)).endsWith("suspended:executor_interrupted");
+    Awaitility.await().atMost(Duration.ofMinutes(5)).untilTrue(interrupted);
+  }
+
+  @Test
+  void interruptedCodec_leavesTheContractAvailable() {
+    AtomicBoolean unused = new AtomicBoolean();
+    WorkContract<String, String> interrupted =
+        WorkContract.of(
+            definition.name(),
+            new InterruptedText(),
+            PayloadCodecs.text(),
+            definition.providerSafety());
+
+    WorkId work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
+
+    assertThat(store.history(work)).endsWith("no_effect:interrupted_before_it_began");
+    assertThat(store.state(work)).isEqualTo("ready");
+    run(given -> WorkExit.succeeded("sent"), unused);
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  @SuppressWarnings("NullAway") // what an application does that is not held to null-safety
+  void executorWithoutAnExit_isAmbiguous() {
+    WorkId work = run(given -> null, new AtomicBoolean());
+
+    assertThat(store.history(work)).endsWith("suspended:no_exit");
+  }
+
+  /** Text that is read with the help of a service. */
+  private record InterruptedText() implements PayloadCodec<String> {
+
+    @Override
+    public String format() {
+      return PayloadCodecs.text().format();
+    }
+
+    @Override
+    public byte[] encode(String value) throws Exception {
+      return PayloadCodecs.text().encode(value);
+    }
+
+    @Override
+    public String decode(byte[] bytes) throws InterruptedException {
+      throw new InterruptedException("while the service was asked");
+    }
+  }
+
+  private WorkId run(Body<String, String> executors, AtomicBoolean interrupted) {
+    return run(definition, executors, interrupted);
+  }
+
+  private WorkId run(
+      WorkContract<String, String> contract,
+      Body<String, String> executors,
+      AtomicBoolean interrupted) {
+    WorkerBuilder worker =
+        store
+            .builder()
+            .threadPool(
+                task ->
+                    new Thread(
+                            () -> {
+                              task.run();
+                              interrupted.set(Thread.currentThread().isInterrupted());
+                            })
+                        .start())
+            .register(Body.executor(contract, executors));
+    WorkId work = accepted();
+    worker.run(RunLimits.of(1));
+    return work;
+  }
+
+  private WorkId accepted() {
+    String waiting = store.database.queryValue("SELECT min(work_id::text) FROM durable.dispatch");
+    return waiting.equals("null")
+        ? store.enqueue(definition)
+        : new WorkId(UUID.fromString(waiting));
+  }
+}

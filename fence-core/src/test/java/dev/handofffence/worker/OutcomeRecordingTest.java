@@ -1,0 +1,193 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Every permitted attempt is reported, whatever its executor throws and the store refuses. */
+@Timeout(300)
+class OutcomeRecordingTest {
+
+  private Store store;
+
+  @BeforeEach
+  void open() {
+    store = new Store();
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void exceptionThatCannotBeDescribed_isReported() {
+    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker =
+        store.worker(
+            definition,
+            work -> {
+              throw new Undescribable();
+            });
+    WorkId work = store.enqueue(definition);
+
+    assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
+
+    assertThat(store.history(work)).endsWith("unresolved:executor_exception");
+  }
+
+  @Test
+  void rejectionThatCannotBeDescribed_isReportedAndGivesThePlaceBack() {
+    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    AtomicBoolean rejected = new AtomicBoolean();
+    WorkerBuilder worker =
+        store
+            .builder()
+            .concurrency(1)
+            .threadPool(
+                task -> {
+                  if (rejected.compareAndSet(false, true)) {
+                    throw new Undescribable();
+                  }
+                  task.run();
+                })
+            .register(Body.executor(definition, WorkerFixture.succeeding()));
+    WorkId work = store.enqueue(definition);
+
+    assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
+    assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
+
+    store.makeDue(work);
+    assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"42501", "P0001"})
+  void reportThatTheStoreRefuses_doesNotHoldUpTheOthers(String sqlState) throws Exception {
+    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker =
+        store.builder().concurrency(8).register(Body.executor(definition, endingTogether(8)));
+    List<WorkId> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
+    WorkId culprit = works.get(3);
+    refuse("NEW.work_id = '" + culprit + "'", sqlState);
+
+    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(8)));
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(5))
+        .untilAsserted(
+            () ->
+                assertThat(works)
+                    .filteredOn(w -> !w.equals(culprit))
+                    .allMatch(w -> store.state(w).equals("succeeded")));
+    assertThat(store.state(culprit)).isEqualTo("leased");
+
+    acceptAgain();
+    assertThat(pass.get().succeeded()).isEqualTo(8);
+  }
+
+  /** Between two tries of the report it once took nothing, and called itself healthy. */
+  @Test
+  void hostWhoseReportIsRefused_goesOn() {
+    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkId culprit = store.enqueue(definition);
+    refuse("NEW.work_id = '" + culprit + "'", "P0001");
+    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.until(() -> refusals() >= 6);
+
+      List<WorkId> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
+      others.forEach(work -> WorkerFixture.untilSucceeded(store, work));
+
+      assertThat(store.state(culprit)).isEqualTo("leased");
+      acceptAgain();
+      WorkerFixture.until(() -> host.health().running() == 0);
+    }
+  }
+
+  /** More reports than make a batch by themselves wait for the store, and none is forgotten. */
+  @Test
+  void manyReports_outlastAnOutage() throws Exception {
+    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker =
+        store.builder().concurrency(210).register(Body.executor(definition, endingTogether(210)));
+    IntStream.range(0, 210).forEach(n -> store.enqueue(definition));
+    refuse("true", "57P01");
+
+    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(210)));
+    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> refusals() >= 2);
+
+    acceptAgain();
+    assertThat(pass.get().succeeded()).isEqualTo(210);
+  }
+
+  private static Body<String, String> endingTogether(int works) {
+    CyclicBarrier all = new CyclicBarrier(works);
+    return work -> {
+      all.await();
+      return WorkExit.succeeded("sent");
+    };
+  }
+
+  /** The count outlives the transactions that are rolled back. */
+  private void refuse(String which, String sqlState) {
+    store.database.execute(
+        """
+        CREATE SEQUENCE public.refusal;
+        CREATE FUNCTION public.refuse() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
+        BEGIN
+          PERFORM nextval('public.refusal');
+          RAISE EXCEPTION 'refused' USING ERRCODE = '%s';
+        END $$;
+        CREATE TRIGGER refuse BEFORE UPDATE ON durable.permit FOR EACH ROW
+          WHEN (NEW.state = 'applied' AND %s) EXECUTE FUNCTION public.refuse();
+        """
+            .formatted(sqlState, which));
+  }
+
+  private int refusals() {
+    return Integer.parseInt(
+        store.database.queryValue(
+            "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM public.refusal"));
+  }
+
+  private void acceptAgain() {
+    store.database.execute("DROP TRIGGER refuse ON durable.permit");
+  }
+
+  /** Methods of an exception are code of the application's. */
+  private static final class Undescribable extends RuntimeException {
+
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public String getMessage() {
+      throw new IllegalStateException("no message");
+    }
+
+    @Override
+    public synchronized Throwable getCause() {
+      throw new IllegalStateException("no cause");
+    }
+  }
+}

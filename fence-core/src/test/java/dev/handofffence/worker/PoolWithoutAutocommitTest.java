@@ -1,0 +1,101 @@
+package dev.handofffence.worker;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.admin.ServiceRole;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Pools are often configured with autocommit off. The library's own transactions commit all the
+ * same, and connections go back as they came.
+ */
+class PoolWithoutAutocommitTest {
+
+  private final Store store = new Store();
+  private final HikariDataSource runtimePool = pool(DurableDatabase.RUNTIME);
+  private final HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER);
+  private final HikariDataSource operatorPool = pool(DurableDatabase.OPERATOR);
+  private final WorkContract<String, String> definition =
+      Store.definition(ProviderSafety.PROVIDER_KEYED);
+  private final WorkerBuilder worker =
+      store
+          .builder(runtimePool)
+          .dispatcher(dispatcherPool)
+          .register(Body.executor(definition, work -> WorkExit.succeeded("sent")));
+
+  @AfterEach
+  void close() throws SQLException {
+    for (HikariDataSource pool :
+        new HikariDataSource[] {runtimePool, dispatcherPool, operatorPool}) {
+      try (Connection connection = pool.getConnection()) {
+        assertThat(connection.getAutoCommit()).isFalse();
+      }
+      pool.close();
+    }
+    store.close();
+  }
+
+  @Test
+  void work_isAcceptedRunAndLookedAt() {
+    WorkId work = store.enqueue(definition);
+    assertThat(store.state(work)).as("committed").isEqualTo("ready");
+
+    worker.run(RunLimits.of(1));
+
+    assertThat(operator().list(about(Store.SCOPE, work), 10))
+        .extracting(WorkView::state)
+        .containsExactly(WorkState.SUCCEEDED);
+    assertThat(operator().scopes()).hasSize(1);
+  }
+
+  @Test
+  void cancellation_commits() {
+    WorkId work = store.enqueue(definition);
+
+    assertDone(operator().cancel(about(Store.SCOPE, work), TICKET));
+
+    assertThat(store.state(work)).isEqualTo("canceled");
+  }
+
+  @Test
+  void credentials_areChecked() {
+    assertThat(StoreAdministration.checkRole(ServiceRole.RUNTIME, runtimePool).isRestricted())
+        .isTrue();
+    assertThat(StoreAdministration.checkSessions(runtimePool).settings()).isNotEmpty();
+  }
+
+  private WorkOperator operator() {
+    return WorkOperator.of(operatorPool);
+  }
+
+  private HikariDataSource pool(String role) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(store.database.jdbcUrl());
+    pool.setUsername(role);
+    pool.setPassword(DurableDatabase.PASSWORD);
+    pool.setMaximumPoolSize(8);
+    pool.setMinimumIdle(0);
+    pool.setAutoCommit(false);
+    return pool;
+  }
+}

@@ -1,0 +1,297 @@
+package dev.handofffence.worker;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.DefaultWorker;
+import dev.handofffence.internal.worker.ReconciliationResult;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.operator.WorkFilter;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a reconciler that is slow, wrong, or asked at a bad time cannot do to others. */
+@Timeout(300)
+class ReconcilerLimitsTest {
+
+  private static final RunLimits PASS = RunLimits.of(100);
+  private static final Duration SHORT = Duration.ofSeconds(1);
+
+  private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
+
+  private final CountDownLatch mayAnswer = new CountDownLatch(1);
+  private final AtomicInteger asked = new AtomicInteger();
+  private final Store store = new Store();
+
+  @AfterEach
+  void close() {
+    mayAnswer.countDown();
+    store.close();
+  }
+
+  @Test
+  void providersThatDoNotAnswer_holdUpNoOtherWork() throws Exception {
+    WorkContract<String, String> silent = reconciled();
+    WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker =
+        store
+            .builder()
+            .concurrency(2)
+            .register(Body.executor(silent, LOSING, hanging()))
+            .register(Body.executor(other, WorkerFixture.succeeding()));
+    for (int i = 0; i < 4; i++) {
+      inDoubt(worker, silent);
+    }
+    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Waits.until(store.database, "SELECT max(reconcile_count) = 1 FROM durable.dispatch");
+
+      WorkId work = store.enqueue(other);
+
+      Waits.until(store.database, hasSucceeded(work));
+      WorkerFixture.until(
+          () -> host.health().running() == asked.get()); // its attempt ends after its row
+      mayAnswer.countDown();
+    }
+  }
+
+  @Test
+  void reconcilerThatDoesNotAnswer_isNotAskedAboutTheSameWorkMeanwhile() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, hanging());
+    WorkId work = inDoubt(worker, definition);
+    CompletableFuture<ReconciliationResult> first = Background.supply(() -> worker.reconcile(PASS));
+    Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
+
+    makeDue(work);
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+
+    mayAnswer.countDown();
+    assertThat(first).succeedsWithin(300, TimeUnit.SECONDS).matches(r -> r.undecided() == 1);
+    assertThat(asked).hasValue(1);
+  }
+
+  @Test
+  void reconciler_isToldToStopAfterTheDurationOfALease() {
+    WorkContract<String, String> definition = reconciled();
+    CountDownLatch told = new CountDownLatch(1);
+    WorkerBuilder worker =
+        runtime(
+            definition,
+            (work, token) -> {
+              token.onCancel(told::countDown);
+              told.await();
+              return Evidence.unknown();
+            });
+    inDoubt(worker, definition);
+
+    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+  }
+
+  @Test
+  void executorThatStillRuns_keepsItsRuntimeFromAsking() throws Exception {
+    WorkContract<String, String> definition =
+        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkId[] work = new WorkId[1];
+    CountDownLatch maySend = new CountDownLatch(1);
+    WorkerBuilder worker =
+        store
+            .builder()
+            .register(
+                Body.executor(
+                    definition,
+                    running -> {
+                      store.expireLease(work[0]);
+                      maySend.await();
+                      return WorkExit.ambiguous("lost");
+                    },
+                    answering(Evidence.notApplied())));
+    work[0] = store.enqueue(definition);
+    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(PASS));
+    Waits.until(
+        store.database,
+        "SELECT count(*) = 1 FROM durable.dispatch WHERE lease_expires_at < clock_timestamp()");
+    Background.supply(() -> store.worker(definition, LOSING).run(PASS)).get();
+    assertThat(store.state(work[0])).isEqualTo("suspended/reconciliation_required");
+    makeDue(work[0]);
+
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+    maySend.countDown();
+    assertThat(pass).succeedsWithin(300, TimeUnit.SECONDS);
+    assertThat(worker.reconcile(PASS).notApplied()).isEqualTo(1);
+  }
+
+  @Test
+  void floodOfOneScope_hidesNoOther() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, answering(Evidence.unknown()));
+    for (int i = 0; i < 30; i++) {
+      inDoubt(worker, definition);
+    }
+    ScopeId quiet = ScopeId.of("tenant-b");
+    WorkId work = store.enqueue(quiet, definition, request -> request);
+    worker.run(PASS);
+    makeDue(work);
+
+    worker.reconcile(RunLimits.of(10));
+
+    assertThat(store.dispatch(work, "reconcile_count")).isEqualTo("1");
+  }
+
+  @Test
+  void allOfAScope_areAskedAboutInOnePass() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
+    for (int i = 0; i < 10; i++) {
+      inDoubt(worker, definition);
+    }
+
+    assertThat(worker.reconcile(PASS).applied()).isEqualTo(10);
+  }
+
+  @Test
+  void lockedRow_isPassedOver() throws SQLException {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
+    WorkId locked = inDoubt(worker, definition);
+    WorkId free = inDoubt(worker, definition);
+    try (Connection rival = store.database.superuser().getConnection();
+        Statement statement = rival.createStatement()) {
+      rival.setAutoCommit(false);
+      statement.execute("SELECT FROM durable.dispatch WHERE work_id = '" + locked + "' FOR UPDATE");
+
+      assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
+      rival.rollback();
+    }
+    assertThat(store.state(free)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void runtimeOfAnOldEpoch_movesNothing() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder old = runtime(definition, answering(Evidence.applied(null)));
+    WorkId work = inDoubt(old, definition);
+    store.rotateEpoch();
+    String before = store.everythingOf(work);
+
+    assertThat(old.reconcile(PASS).asked()).isZero();
+
+    assertThat(store.everythingOf(work)).isEqualTo(before);
+  }
+
+  @Test
+  void releasedEpoch_isAskedAboutAgain() {
+    WorkContract<String, String> definition = reconciled();
+    WorkId work = inDoubt(runtime(definition, hanging()), definition);
+    store.rotateEpoch();
+    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+
+    assertDone(store.operator().release(WorkFilter.all(), true, TICKET));
+
+    makeDue(work);
+    assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void executorThatThrowsWhatItMayNot_isSurvived() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder losing = runtime(definition, hanging());
+    WorkId work = inDoubt(losing, definition);
+    WorkerBuilder worker =
+        store
+            .builder()
+            .threadPool(
+                task -> {
+                  throw ReconcilerLimitsTest.<Error>sneaky(new IOException("full"));
+                })
+            .register(Body.executor(definition, LOSING, answering(Evidence.applied(null))));
+
+    for (int i = 0; i < 20; i++) {
+      assertThat(worker.reconcile(PASS).asked()).isZero();
+      makeDue(work);
+    }
+  }
+
+  @Test
+  void stopNow_saysThatAReconcilerWasGivenUp() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, hanging());
+    inDoubt(worker, definition);
+    DefaultWorker host = worker.options(WorkerFixture.quick().build()).start();
+    Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
+
+    assertThat(host.stopNow(Duration.ofMillis(300))).isFalse();
+  }
+
+  private WorkContract<String, String> reconciled() {
+    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
+        .timeout(Duration.ofMinutes(1))
+        .leaseDuration(SHORT);
+  }
+
+  private WorkReconciler<String, String> hanging() {
+    return (work, token) -> {
+      asked.incrementAndGet();
+      mayAnswer.await();
+      return Evidence.unknown();
+    };
+  }
+
+  private static WorkReconciler<String, String> answering(Evidence<String> answer) {
+    return (work, token) -> answer;
+  }
+
+  private WorkerBuilder runtime(
+      WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
+    return store.builder().register(Body.executor(definition, LOSING, reconciler));
+  }
+
+  private WorkId inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+    WorkId work = // only the reconciler needs the short lease
+        store.enqueue(definition.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
+    worker.run(PASS);
+    makeDue(work);
+    return work;
+  }
+
+  private void makeDue(WorkId work) {
+    store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
+  }
+
+  private static String hasSucceeded(WorkId work) {
+    return "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'";
+  }
+
+  @SuppressWarnings({
+    "unchecked",
+    "TypeParameterUnusedInFormals"
+  }) // the point is to throw what the compiler would not let pass
+  private static <E extends Throwable> E sneaky(Throwable thrown) throws E {
+    throw (E) thrown;
+  }
+}

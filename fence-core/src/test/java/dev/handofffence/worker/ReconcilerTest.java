@@ -1,0 +1,402 @@
+package dev.handofffence.worker;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.ReconciliationResult;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Registered reconcilers decide about unknown outcomes (protocol section 9). */
+class ReconcilerTest {
+
+  private static final RunLimits PASS = RunLimits.of(100);
+  private static final String AMBIGUOUS = "suspended/reconciliation_required";
+
+  private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @Test
+  void applied_endsAsSucceededWithTheResultThatTheProviderTold() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("no. 7"));
+    WorkId work = inDoubt(worker, definition);
+
+    ReconciliationResult result = worker.reconcile(PASS);
+
+    assertThat(result.asked()).isEqualTo(1);
+    assertThat(result.applied()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.permits(work)).isEqualTo("applied");
+    assertThat(
+            store.database.queryValue(
+                "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '"
+                    + work
+                    + "'"))
+        .isEqualTo("no. 7");
+    assertThat(isAskedAbout(work)).isFalse();
+  }
+
+  @Test
+  void appliedWithoutAResult_endsAsSucceeded() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = inDoubt(worker, definition);
+
+    worker.reconcile(PASS);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void notApplied_isTriedAgain() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    WorkId work = inDoubt(worker, definition);
+
+    ReconciliationResult result = worker.reconcile(PASS);
+
+    assertThat(result.notApplied()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo("ready");
+    assertThat(store.permits(work)).isEqualTo("no_effect");
+    assertThat(store.isDispatched(work)).isTrue();
+    assertThat(isAskedAbout(work)).isFalse();
+  }
+
+  @Test
+  void notAppliedWithoutAttemptsLeft_fails() {
+    WorkContract<String, String> definition =
+        Store.definition(
+            ProviderSafety.RECONCILE_BEFORE_RETRY,
+            RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    WorkId work = inDoubt(worker, definition);
+
+    worker.reconcile(PASS);
+
+    assertThat(store.state(work)).isEqualTo("failed");
+  }
+
+  @Test
+  void requestedCancellation_isCarriedOutWhenNothingHappened() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    WorkId work = inDoubt(worker, definition);
+    assertDone(store.cancellation().cancel(Store.SCOPE, work));
+
+    worker.reconcile(PASS);
+
+    assertThat(store.state(work)).isEqualTo("canceled");
+  }
+
+  @Test
+  void undecided_changesNothingAndIsAskedAgainLater() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.unknown());
+    WorkId work = inDoubt(worker, definition);
+
+    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    assertThat(asked(work)).isEqualTo("1");
+
+    makeDue(work);
+    assertThat(worker.reconcile(PASS).asked()).isEqualTo(1);
+  }
+
+  @Test
+  void failingReconciler_changesNothing() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker =
+        runtime(
+            definition,
+            (work, token) -> {
+              throw new AssertionError("of the application");
+            });
+    WorkId work = inDoubt(worker, definition);
+
+    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+  }
+
+  @Test
+  void reconciler_isToldTheActivityOfAllAttemptsAndThePayload() {
+    WorkContract<String, String> definition = reconciled();
+    List<String> sent = new CopyOnWriteArrayList<>();
+    List<String> askedAbout = new CopyOnWriteArrayList<>();
+    WorkerBuilder worker =
+        store
+            .builder()
+            .register(
+                Body.executor(
+                    definition,
+                    work -> {
+                      sent.add(work.providerKey() + " " + work.attempt() + " " + work.payload());
+                      return WorkExit.ambiguous("lost");
+                    },
+                    (work, token) -> {
+                      askedAbout.add(
+                          work.providerKey() + " " + work.attempt() + " " + work.payload());
+                      return Evidence.unknown();
+                    }));
+    inDoubt(worker, definition);
+
+    worker.reconcile(PASS);
+
+    assertThat(askedAbout).isEqualTo(sent).hasSize(1);
+  }
+
+  @Test
+  void answer_isDroppedWhenSomebodyElseDecidedMeanwhile() {
+    WorkContract<String, String> definition = reconciled();
+    WorkId[] work = new WorkId[1];
+    WorkerBuilder worker =
+        runtime(
+            definition,
+            (asked, token) -> {
+              assertDone(
+                  store
+                      .operator()
+                      .resolve(about(Store.SCOPE, work[0]), Evidence.applied(null), TICKET));
+              return Evidence.notApplied();
+            });
+    work[0] = inDoubt(worker, definition);
+
+    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+
+    assertThat(store.state(work[0])).isEqualTo("succeeded");
+    assertThat(store.permits(work[0])).isEqualTo("applied");
+  }
+
+  @Test
+  void twoWorkers_askOnce() throws InterruptedException {
+    WorkContract<String, String> definition = reconciled();
+    CountDownLatch asking = new CountDownLatch(1);
+    CountDownLatch mayAnswer = new CountDownLatch(1);
+    WorkerBuilder first =
+        runtime(
+            definition,
+            (work, token) -> {
+              asking.countDown();
+              mayAnswer.await();
+              return Evidence.applied(null);
+            });
+    WorkerBuilder second = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = inDoubt(first, definition);
+
+    Thread asker = new Thread(() -> first.reconcile(PASS));
+    asker.start();
+    assertThat(asking.await(300, TimeUnit.SECONDS)).isTrue();
+    assertThat(second.reconcile(PASS).asked()).isZero();
+    mayAnswer.countDown();
+    asker.join();
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void leaseThatWasLost_isReconciledToo() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
+    WorkId work = store.enqueue(definition);
+    store.lease(Store.SCOPE, work, UUID.randomUUID());
+    store.expireLease(work);
+
+    worker.run(PASS);
+    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    makeDue(work);
+    worker.reconcile(PASS);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void workOfAnOlderEpoch_waitsForItsRelease() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = inDoubt(worker, definition);
+    store.change("dispatch", work, "epoch_no = 0");
+
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+
+    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = ProviderSafety.class,
+      names = {"IDEMPOTENT", "PROVIDER_KEYED"})
+  void ambiguousEndOfRetriedWork_isReconciledToo(ProviderSafety safety) {
+    WorkContract<String, String> definition =
+        Store.definition(
+            safety, RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
+    WorkId work = store.enqueue(definition);
+    worker.run(PASS);
+    assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+    makeDue(work);
+
+    worker.reconcile(PASS);
+
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void manualResolution_isNeverAskedAbout() {
+    WorkContract<String, String> definition = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+    WorkerBuilder worker = store.worker(definition, LOSING);
+    WorkId work = store.enqueue(definition);
+    worker.run(PASS);
+
+    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
+    assertThat(isAskedAbout(work)).isFalse();
+    makeDue(work);
+    WorkerBuilder asking = runtime(definition, (asked, token) -> Evidence.applied(null));
+    assertThat(asking.reconcile(PASS).asked()).isZero();
+  }
+
+  @Test
+  void contractWithoutReconciler_isNotDiscovered() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = store.worker(definition, LOSING);
+    WorkId work = store.enqueue(definition);
+    worker.run(PASS);
+    makeDue(work);
+
+    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(asked(work)).isEqualTo("0");
+  }
+
+  @Test
+  void cancelledPass_asksNobody() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    inDoubt(worker, definition);
+    CancellationSource cancelled = new CancellationSource();
+    cancelled.cancel();
+
+    ReconciliationResult result = worker.reconcile(PASS, cancelled.token());
+
+    assertThat(result.asked()).isZero();
+  }
+
+  @Test
+  void history_namesWhoDecided() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = inDoubt(worker, definition);
+
+    worker.reconcile(PASS);
+
+    assertThat(store.history(work)).endsWith("reconcile:succeeded");
+    assertThat(
+            store.database.queryValue(
+                "SELECT actor FROM durable.work_history WHERE event = 'reconcile' AND work_id = '"
+                    + work
+                    + "'"))
+        .isEqualTo("reconciler");
+  }
+
+  @Test
+  void first_isAskedWhenTheLostLeaseHadTimeToBeNoticed() {
+    WorkContract<String, String> definition = reconciled();
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = store.enqueue(definition);
+    worker.run(PASS);
+
+    assertThat(
+            store.database.queryValue(
+                "SELECT reconcile_at - clock_timestamp() BETWEEN interval '10 s' AND interval '30 s'"
+                    + " FROM durable.dispatch WHERE work_id = '"
+                    + work
+                    + "'"))
+        .isEqualTo("t");
+  }
+
+  @Test
+  void workerHost_asksByItself() {
+    WorkContract<String, String> definition =
+        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
+            .timeout(Duration.ofMinutes(1))
+            .leaseDuration(Duration.ofSeconds(1));
+    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    WorkId work = store.enqueue(definition);
+
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Waits.until(
+          store.database,
+          "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'");
+      WorkerFixture.untilHealthy(host);
+    }
+    assertThat(store.history(work)).contains("reconcile:succeeded");
+  }
+
+  private static WorkContract<String, String> reconciled() {
+    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+  }
+
+  private static WorkerBuilder runtime(
+      WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
+    return store.builder().register(Body.executor(definition, LOSING, reconciler));
+  }
+
+  /** Accepts a Work, runs it and makes it due to be asked about. */
+  private static WorkId inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+    WorkId work = store.enqueue(definition);
+    worker.run(PASS);
+    assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
+    makeDue(work);
+    return work;
+  }
+
+  private static void makeDue(WorkId work) {
+    store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
+  }
+
+  private static boolean isAskedAbout(WorkId work) {
+    return store
+        .database
+        .queryValue(
+            "SELECT count(reconcile_at) FROM durable.dispatch WHERE work_id = '" + work + "'")
+        .equals("1");
+  }
+
+  private static String asked(WorkId work) {
+    return store.dispatch(work, "reconcile_count");
+  }
+}

@@ -1,0 +1,87 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.Request;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** After the send nothing is thrown: a result that is missing or too large says that too. */
+class ResultTest {
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @Test
+  void contractWithoutAResult_succeedsWithNone() {
+    WorkContract<String, Void> definition = definition("none", PayloadCodecs.none());
+
+    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
+        .isEqualTo("succeeded");
+    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
+        .isEqualTo("succeeded");
+  }
+
+  @Test
+  void resultOfTypeVoid_isNone() {
+    WorkContract<String, Void> definition = definition("void", PayloadCodecs.json(Void.class));
+
+    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
+        .isEqualTo("succeeded");
+  }
+
+  @Test
+  void promisedResultThatIsMissing_isAnUnknownOutcome() {
+    WorkId work = run(definition("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
+
+    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
+    assertThat(store.history(work)).endsWith("suspended:result_missing");
+  }
+
+  /** 250 MB of one once cost the thread that records reports its life. */
+  @Test
+  void resultThatIsTooLarge_isAnUnknownOutcome() {
+    WorkId work =
+        run(
+            definition("large", PayloadCodecs.text()),
+            given -> WorkExit.succeeded("x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1)));
+
+    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
+    assertThat(store.history(work)).endsWith("suspended:result_too_large");
+  }
+
+  private static <R> WorkContract<String, R> definition(String name, PayloadCodec<R> result) {
+    return WorkContract.of(
+        "results." + name, PayloadCodecs.text(), result, ProviderSafety.MANUAL_RESOLUTION);
+  }
+
+  private static <R> WorkId run(WorkContract<String, R> definition, Body<String, R> executor) {
+    WorkerBuilder worker = store.builder().register(Body.executor(definition, executor));
+    String key = UUID.randomUUID().toString();
+    WorkId work = store.enqueue(new Request(Store.SCOPE, definition.request(key, "a note")));
+    worker.run(RunLimits.of(1));
+    return work;
+  }
+}

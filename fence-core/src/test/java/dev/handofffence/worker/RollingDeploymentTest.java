@@ -1,0 +1,138 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * While a new version of a contract is rolled out, workers that know it and workers that do not run
+ * side by side on one store. The new one upgrades the payloads of the old one.
+ */
+@Timeout(300)
+class RollingDeploymentTest {
+
+  private static Store store;
+
+  /** Which worker ran each Work last, and with which payload. */
+  private final Map<WorkId, String> ran = new ConcurrentHashMap<>();
+
+  private WorkContract<String, String> first;
+  private WorkContract<String, String> second;
+  private WorkerBuilder oldWorker;
+  private WorkerBuilder newWorker;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @BeforeEach
+  void deploy() {
+    first = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    second = first.version(2).upgrade(1, String.class, old -> "upgraded");
+    oldWorker = store.worker(first, executors("old worker"));
+    newWorker = store.worker(second, executors("new worker"));
+  }
+
+  @Test
+  void oldWorker_isNotEvenShownWorkOfTheNewVersion() {
+    WorkId work = store.enqueue(second);
+
+    RunCounts result = oldWorker.run(RunLimits.of(8));
+
+    assertThat(result).isEqualTo(new RunCounts(0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+    assertThat(store.state(work)).isEqualTo("ready");
+    assertThat(store.history(work)).isEqualTo("accepted");
+    assertThat(store.isDispatched(work)).isTrue();
+  }
+
+  @Test
+  void newWorker_runsBothVersions() {
+    WorkId older = store.enqueue(first);
+    WorkId newer = store.enqueue(second);
+
+    assertThat(newWorker.run(RunLimits.of(8)).succeeded()).isEqualTo(2);
+
+    assertThat(ran).isEqualTo(Map.of(older, "new worker, upgraded", newer, "new worker, a note"));
+  }
+
+  @Test
+  void bothWorkers_sideBySide_leaveNothing() {
+    try (Worker old = oldWorker.options(WorkerFixture.quick().build()).start();
+        Worker replacement = newWorker.options(WorkerFixture.quick().build()).start()) {
+      for (int i = 0; i < 20; i++) {
+        WorkId older = store.enqueue(first);
+        WorkId newer = store.enqueue(second);
+        WorkerFixture.untilSucceeded(store, older);
+        WorkerFixture.untilSucceeded(store, newer);
+        assertThat(ran.get(older)).isIn("old worker, a note", "new worker, upgraded");
+        assertThat(ran.get(newer)).isEqualTo("new worker, a note");
+      }
+      WorkerFixture.untilHealthy(old);
+      WorkerFixture.untilHealthy(replacement);
+    }
+  }
+
+  /** What the old worker began and could not finish before it went. */
+  @Test
+  void workThatTheOldWorkerBegan_isFinishedByTheNewOne() {
+    WorkerBuilder failing =
+        store
+            .builder()
+            .register(Body.executor(first, work -> WorkExit.retryBeforeEffect("stopping")));
+    WorkId work = store.enqueue(first);
+    assertThat(failing.run(RunLimits.of(1)).retried()).isEqualTo(1);
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(5))
+        .until(() -> newWorker.run(RunLimits.of(1)).succeeded() == 1);
+
+    assertThat(ran).isEqualTo(Map.of(work, "new worker, upgraded"));
+    assertThat(store.permits(work)).isEqualTo("no_effect applied");
+  }
+
+  @Test
+  void floodOfOneVersion_doesNotHideTheOther() {
+    WorkRows.of(store.database, first)
+        .in("'flood'")
+        .due("now() - interval '1 hour'")
+        .priority(9)
+        .write(500);
+    WorkId newer = store.enqueue(second);
+
+    newWorker.run(RunLimits.of(16));
+
+    assertThat(store.state(newer)).isEqualTo("succeeded");
+  }
+
+  private Body<String, String> executors(String name) {
+    return work -> {
+      ran.put(new WorkId(work.id()), name + ", " + work.payload());
+      return WorkExit.succeeded("sent");
+    };
+  }
+}

@@ -1,0 +1,110 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Every exit under every provider safety (protocol section 9), from acceptance to the end. */
+class RunOnceExitTest {
+
+  private static Store store;
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @Test
+  void work_succeedsWithItsResultAndHistory() {
+    WorkContract<String, String> definition = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    List<WorkContext<String, String>> seen = new CopyOnWriteArrayList<>();
+    WorkerBuilder worker =
+        store.worker(
+            definition,
+            work -> {
+              seen.add(work);
+              return WorkExit.succeeded("sent");
+            });
+    WorkId work = store.enqueue(definition);
+
+    RunCounts result = worker.run(RunLimits.of(32));
+
+    assertThat(result).isEqualTo(new RunCounts(1, 1, 1, 0, 0, 0, 0, Optional.empty()));
+    assertThat(seen).extracting(WorkContext::payload).containsExactly("a note");
+    assertThat(seen).extracting(WorkContext::attempt).containsExactly(1);
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.permits(work)).isEqualTo("applied");
+    assertThat(store.history(work)).isEqualTo("accepted permitted succeeded");
+    assertThat(store.isDispatched(work)).isFalse();
+    assertThat(
+            store.database.queryValue(
+                "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '%s'"
+                    .formatted(work)))
+        .isEqualTo("sent");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "IDEMPOTENT, RETRY, ready, no_effect, no_effect:busy",
+    "PROVIDER_KEYED, RETRY, ready, no_effect, no_effect:busy",
+    "RECONCILE_BEFORE_RETRY, RETRY, ready, no_effect, no_effect:busy",
+    "MANUAL_RESOLUTION, RETRY, ready, no_effect, no_effect:busy",
+    "IDEMPOTENT, FAIL, failed, no_effect, no_effect:refused failed:refused",
+    "PROVIDER_KEYED, FAIL, failed, no_effect, no_effect:refused failed:refused",
+    "RECONCILE_BEFORE_RETRY, FAIL, failed, no_effect, no_effect:refused failed:refused",
+    "MANUAL_RESOLUTION, FAIL, failed, no_effect, no_effect:refused failed:refused",
+    "IDEMPOTENT, AMBIGUOUS, ready, unresolved, unresolved:lost",
+    "PROVIDER_KEYED, AMBIGUOUS, ready, unresolved, unresolved:lost",
+    "RECONCILE_BEFORE_RETRY, AMBIGUOUS, suspended/reconciliation_required, unresolved, unresolved:lost suspended:lost",
+    "MANUAL_RESOLUTION, AMBIGUOUS, suspended/manual_resolution, unresolved, unresolved:lost suspended:lost",
+    "IDEMPOTENT, THROW, ready, unresolved, unresolved:executor_exception",
+    "PROVIDER_KEYED, THROW, ready, unresolved, unresolved:executor_exception",
+    "RECONCILE_BEFORE_RETRY, THROW, suspended/reconciliation_required, unresolved, unresolved:executor_exception suspended:executor_exception",
+    "MANUAL_RESOLUTION, THROW, suspended/manual_resolution, unresolved, unresolved:executor_exception suspended:executor_exception",
+  })
+  void exit_leadsWhereTheSafetySays(
+      ProviderSafety safety, String exit, String state, String permit, String event) {
+    WorkContract<String, String> definition = Store.definition(safety);
+    WorkerBuilder worker = store.worker(definition, executor(exit));
+    WorkId work = store.enqueue(definition);
+
+    worker.run(RunLimits.of(1));
+
+    assertThat(store.state(work)).isEqualTo(state);
+    assertThat(store.permits(work)).isEqualTo(permit);
+    assertThat(store.history(work)).isEqualTo("accepted permitted " + event);
+    assertThat(store.isDispatched(work)).isEqualTo(!state.equals("failed"));
+  }
+
+  private static Body<String, String> executor(String exit) {
+    return work ->
+        switch (exit) {
+          case "RETRY" -> WorkExit.retryBeforeEffect("busy");
+          case "FAIL" -> WorkExit.failedWithoutEffect("refused");
+          case "AMBIGUOUS" -> WorkExit.ambiguous("lost");
+          default -> throw new IllegalStateException("thrown by the executor");
+        };
+  }
+}

@@ -1,0 +1,111 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.HandoffFence;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.ApplicationSchema;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The fence that an executor is given works while the pump runs it, and at no other time. */
+class RunOnceFenceTest {
+
+  private static Store store;
+  private static ApplicationSchema application;
+
+  private final List<OperationResult<HandoffResult>> results = new CopyOnWriteArrayList<>();
+  private final List<HandoffFence> fences = new CopyOnWriteArrayList<>();
+
+  @BeforeAll
+  static void open() {
+    store = new Store();
+    application = ApplicationSchema.create(store.database);
+  }
+
+  @AfterAll
+  static void close() {
+    store.close();
+  }
+
+  @Test
+  void fence_preparesInsideTheExecutorAlone() throws SQLException {
+    application.authorize("sent");
+    WorkId work =
+        run(
+            (fence, given) -> {
+              HandoffResult handoff = handOff(fence, "sent").orElseThrow();
+              fence.requireCommitted(handoff);
+            },
+            "sent");
+
+    assertThat(results).allMatch(OperationResult::isSuccess).hasSize(1);
+    assertThat(application.isRecorded("sent")).isTrue();
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(handOff(fences.get(0), "sent"))
+        .isEqualTo(OperationResult.failure(Problem.NO_LIVE_INVOCATION));
+  }
+
+  @Test
+  void fence_refusesWhenTheLeaseWasLost() {
+    application.authorize("lost");
+    run(
+        (fence, given) -> {
+          store.expireLease(given);
+          handOff(fence, "lost");
+        },
+        "lost");
+
+    assertThat(results).containsExactly(OperationResult.failure(Problem.LEASE_EXPIRED));
+    assertThat(application.isRecorded("lost")).isFalse();
+  }
+
+  private interface Use {
+    void of(HandoffFence fence, WorkId work) throws Exception;
+  }
+
+  private WorkId run(Use use, String note) {
+    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkerBuilder worker =
+        store.worker(
+            definition,
+            work -> {
+              fences.add(work.fence());
+              use.of(work.fence(), new WorkId(work.id()));
+              return WorkExit.succeeded(note);
+            });
+    WorkId work = store.enqueue(definition);
+    worker.run(RunLimits.of(1));
+    return work;
+  }
+
+  private OperationResult<HandoffResult> handOff(HandoffFence fence, String operation)
+      throws SQLException {
+    try (Connection connection = store.database.runtime().getConnection()) {
+      connection.setAutoCommit(false);
+      OperationResult<HandoffResult> result =
+          fence.execute(
+              connection,
+              (transaction, token) -> ApplicationSchema.authorizeAndRecord(transaction, operation),
+              CancellationToken.none());
+      connection.commit();
+      results.add(result);
+      return result;
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Applications that only accept Work have a queue; a worker without executors is a mistake. */
+class RuntimeWithoutContractsTest {
+
+  private final Store store = new Store();
+  private final WorkerBuilder worker = store.builder();
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void workerWithoutExecutors_isRefused() {
+    assertThatThrownBy(() -> worker.run(RunLimits.of(1)))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR100")
+        .hasMessageContaining("no executor is registered");
+    assertThatThrownBy(() -> worker.start().close())
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("no executor is registered");
+  }
+}

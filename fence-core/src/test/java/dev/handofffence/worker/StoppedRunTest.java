@@ -1,0 +1,277 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.testing.PostgresServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** A store that may not be used, or cannot be reached, is a value of the result. */
+@Timeout(300)
+class StoppedRunTest {
+
+  private final AtomicInteger sent = new AtomicInteger();
+  private final WorkContract<String, String> definition =
+      Store.definition(ProviderSafety.PROVIDER_KEYED);
+  private final Body<String, String> sends =
+      work -> {
+        sent.incrementAndGet();
+        return WorkExit.succeeded("sent");
+      };
+  private Store store;
+  private WorkId work;
+
+  @BeforeEach
+  void open() {
+    store = new Store();
+    work = store.enqueue(definition);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void otherEpoch_doesNothing() {
+    StoreIdentity other = StoreIdentity.of(store.identity().storeId(), UUID.randomUUID());
+
+    assertStopped(store.builder(other), Problem.EPOCH_MISMATCH);
+  }
+
+  @Test
+  void otherStore_doesNothing() {
+    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
+
+    assertStopped(store.builder(other), Problem.STORE_MISMATCH);
+  }
+
+  @Test
+  void schemaOfANewerLibrary_doesNothing() {
+    store.database.execute(
+        "UPDATE durable.store SET schema_version = 9, min_reader_version = 9, min_writer_version = 9");
+
+    assertStopped(store.builder(), Problem.SCHEMA_TOO_NEW);
+  }
+
+  @Test
+  void unreachableServer_isUnavailable() {
+    PGSimpleDataSource nowhere = new PGSimpleDataSource();
+    nowhere.setUrl("jdbc:postgresql://localhost:1/nowhere?connectTimeout=2");
+
+    assertStopped(store.builder().dispatcher(nowhere), Problem.STORE_UNAVAILABLE);
+    assertStopped(store.builder(nowhere), Problem.STORE_UNAVAILABLE);
+  }
+
+  @Test
+  void wrongPassword_isUnavailable() {
+    DataSource wrong =
+        PostgresServer.shared()
+            .dataSource(store.database.name(), "no_such_role_" + UUID.randomUUID(), "wrong");
+
+    assertStopped(store.builder().dispatcher(wrong), Problem.STORE_UNAVAILABLE);
+  }
+
+  @Test
+  void otherIsolationLevel_doesNothing() {
+    DataSource repeatable =
+        store.database.runtimeWith("options=-c default_transaction_isolation=repeatable\\ read");
+
+    assertStopped(store.builder(repeatable), Problem.TRANSACTION_REQUIRED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"preferQueryMode=simple", "prepareThreshold=-1"})
+  void unsupportedDriverMode_doesNothingAndIsNamedInTheLog(String option) {
+    try (CapturedLog log = CapturedLog.start()) {
+      assertStopped(
+          store.builder(store.database.runtimeWith(option)), Problem.TRANSACTION_REQUIRED);
+
+      assertThat(log.text()).contains("DUR101, " + option);
+    }
+  }
+
+  @Test
+  void missingSchema_isNamed() {
+    store.database.execute("DROP SCHEMA durable CASCADE");
+
+    RunCounts result = runtime(store.builder()).run(RunLimits.of(8));
+
+    assertThat(result.stoppedBy()).contains(Problem.SCHEMA_MISSING);
+  }
+
+  @Test
+  void missingGrant_isNamed() {
+    store.database.execute(
+        "REVOKE UPDATE ON durable.dispatch FROM " + DurableDatabase.RUNTIME + " CASCADE");
+
+    assertStopped(store.builder(), Problem.SCHEMA_INCONSISTENT);
+  }
+
+  /** It once returned zeros and gave no reason. */
+  @Test
+  void lockThatIsNotFree_isNamed() throws Exception {
+    try (CallerSession other = CallerSession.open(store.database.superuser())) {
+      other.execute("LOCK TABLE durable.permit IN SHARE MODE");
+
+      assertStopped(
+          store.builder(store.database.runtimeWith("options=-c statement_timeout=200")),
+          Problem.STORE_BUSY);
+    }
+  }
+
+  @Test
+  void epochRotatedDuringTheExecutor_dropsItsReportAndStops() {
+    WorkerBuilder worker =
+        store.worker(
+            definition,
+            given -> {
+              store.rotateEpoch();
+              return WorkExit.succeeded("sent");
+            });
+
+    RunCounts result = worker.run(RunLimits.of(8));
+
+    assertThat(result.stoppedBy()).contains(Problem.EPOCH_MISMATCH);
+    assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
+    assertThat(store.permits(work)).isEqualTo("admitted");
+  }
+
+  @Test
+  void connectionsKilledDuringTheExecutor_costNothing() {
+    WorkerBuilder worker =
+        store.worker(
+            definition,
+            given -> {
+              killSessions();
+              return WorkExit.succeeded("sent");
+            });
+
+    RunCounts result = worker.run(RunLimits.of(1));
+
+    assertThat(result.succeeded()).isEqualTo(1);
+    assertThat(store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void passThatFails_keepsThePlacesOfWhatRuns() throws Exception {
+    AtomicInteger together = new AtomicInteger();
+    AtomicInteger mostTogether = new AtomicInteger();
+    CountDownLatch killed = new CountDownLatch(1);
+    CountDownLatch go = new CountDownLatch(1);
+    WorkerBuilder worker =
+        store
+            .builder()
+            .concurrency(2)
+            .register(
+                Body.executor(
+                    definition,
+                    given -> {
+                      mostTogether.accumulateAndGet(together.incrementAndGet(), Math::max);
+                      if (new WorkId(given.id()).equals(work)) {
+                        killSessions();
+                        killed.countDown();
+                        go.await();
+                      }
+                      killed.await();
+                      together.decrementAndGet();
+                      return WorkExit.succeeded("sent");
+                    }));
+    accept(2);
+    try (CapturedLog log = CapturedLog.start()) {
+      Background<RunCounts> first = Background.start(() -> worker.run(RunLimits.of(9)));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(5))
+          .until(
+              () -> // the thread that takes has seen it first, or the one that reports
+              log.text().contains("A pass of the pump stops")
+                      || log.text().contains("Recording reports fails"));
+      accept(4);
+
+      assertThat(worker.run(RunLimits.of(9)).succeeded()).isEqualTo(5);
+
+      go.countDown();
+      assertThat(first.result().succeeded()).isEqualTo(2);
+      assertThat(first.result().stoppedBy()).contains(Problem.STORE_UNAVAILABLE);
+    }
+    assertThat(mostTogether).hasValue(2);
+  }
+
+  private List<WorkId> accept(int works) {
+    return IntStream.range(0, works).mapToObj(n -> store.enqueue(definition)).toList();
+  }
+
+  @Test
+  void poolWithAutocommitOff_worksAndGetsItsConnectionsBackAsTheyWere() throws Exception {
+    try (HikariDataSource runtimes = pool(store.database.runtime());
+        HikariDataSource dispatchers = pool(store.database.dispatcher())) {
+      RunCounts result =
+          runtime(store.builder(runtimes).dispatcher(dispatchers)).run(RunLimits.of(8));
+
+      assertThat(result.succeeded()).isEqualTo(1);
+      assertThat(runtimes.getHikariPoolMXBean().getActiveConnections()).isZero();
+      try (var connection = runtimes.getConnection()) {
+        assertThat(connection.getAutoCommit()).isFalse();
+        assertThat(connection.getNetworkTimeout()).isZero();
+      }
+    }
+  }
+
+  private static HikariDataSource pool(DataSource source) {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(source);
+    config.setAutoCommit(false);
+    config.setMaximumPoolSize(4);
+    return new HikariDataSource(config);
+  }
+
+  private void assertStopped(WorkerBuilder builder, Problem problem) {
+    RunCounts result = runtime(builder).run(RunLimits.of(8));
+
+    assertThat(result.stoppedBy()).contains(problem);
+    assertThat(result.claimed()).isZero();
+    assertThat(sent).hasValue(0);
+    assertThat(store.state(work)).isEqualTo("ready");
+  }
+
+  private WorkerBuilder runtime(WorkerBuilder builder) {
+    return builder.register(Body.executor(definition, sends));
+  }
+
+  private void killSessions() {
+    store.database.queryValue(
+        "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = current_database() AND usename = '"
+            + DurableDatabase.RUNTIME
+            + "'");
+  }
+}

@@ -1,0 +1,350 @@
+package dev.handofffence.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Problem;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.admin.EpochChange;
+import dev.handofffence.internal.admin.StoreAdministration;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.Enqueuer;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.worker.HostOptions;
+import dev.handofffence.internal.worker.WorkerBuilder;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a host says about itself, and that it gets over everything that can be got over. */
+@Timeout(300)
+class WorkerHealthTest {
+
+  private final Store store = new Store();
+  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final GatedConnections connections =
+      new GatedConnections(store.database.runtime(), name -> true);
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void host_isNotStartedUntilItIsRegisteredAndHasLooked() {
+    connections.hold();
+    try (Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+      assertThat(host.health().state()).isEqualTo(WorkerHealth.State.NOT_STARTED);
+      connections.open();
+      WorkerFixture.untilHealth(
+          host,
+          health -> health.isHealthy() && health.problem().isEmpty() && health.detail().isEmpty());
+    }
+  }
+
+  @Test
+  void hostWhosePassHangs_isStale() {
+    GatedConnections dispatcher = new GatedConnections(store.database.dispatcher(), name -> true);
+    dispatcher.hold();
+    WorkerBuilder worker =
+        store
+            .builder()
+            .dispatcher(dispatcher)
+            .register(Body.executor(definition, WorkerFixture.succeeding()));
+    try (Worker host =
+        worker.options(WorkerFixture.quick().staleAfter(Duration.ofMillis(300)).build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.STALLED);
+      assertThat(host.health().problem()).contains(Problem.WORKER_STALLED);
+
+      dispatcher.open();
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+    }
+  }
+
+  /** A host that waited for a locked table for 12 seconds once called itself healthy. */
+  @Test
+  void hostThatWaitsForALock_saysSoBeforeItIsStale() throws Exception {
+    try (CallerSession other = CallerSession.open(store.database.superuser());
+        Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
+      WorkId work = store.enqueue(definition);
+
+      WorkerFixture.untilHealth(
+          host,
+          health ->
+              health.state() == WorkerHealth.State.UNAVAILABLE
+                  && health.problem().equals(Optional.of(Problem.STORE_BUSY)));
+
+      other.commit();
+      WorkerFixture.untilSucceeded(store, work);
+    }
+  }
+
+  @Test
+  void hostThatWaitsForALock_isStale() throws Exception {
+    try (CallerSession other = CallerSession.open(store.database.superuser());
+        Worker host =
+            runtime()
+                .options(WorkerFixture.quick().staleAfter(Duration.ofMillis(300)).build())
+                .start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
+      WorkId work = store.enqueue(definition);
+
+      WorkerFixture.untilHealth(
+          host,
+          health ->
+              health.state() == WorkerHealth.State.STALLED
+                  && health.detail().orElseThrow().contains("host"));
+
+      other.commit();
+      WorkerFixture.untilSucceeded(store, work);
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+    }
+  }
+
+  @Test
+  void idleHost_isNotStaleHoweverLongItsPausesAre() {
+    HostOptions lazy =
+        WorkerFixture.quick()
+            .polling(WorkerFixture.NEVER, WorkerFixture.NEVER)
+            .staleAfter(Duration.ofMillis(100))
+            .build();
+    try (Worker host = runtime().options(lazy).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      String heartbeat = heartbeat();
+      WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // longer than the bound
+
+      assertThat(host.health().detail().orElse("")).doesNotContain("host");
+      WorkerFixture.untilHealthy(host);
+    }
+  }
+
+  @Test
+  void poolWithoutAConnection_isUnavailableUntilItHasOne() {
+    connections.refuseWith(new SQLTransientConnectionException("request timed out"));
+    assertUnavailableUntilOpen();
+  }
+
+  @Test
+  void poolThatThrowsItsOwnException_isUnavailableUntilItHasAConnection() {
+    connections.refuseWith(new SQLException("starting up", "57P03"));
+    assertUnavailableUntilOpen();
+  }
+
+  @Test
+  void wrongPasswordOfTheRuntime_isSaid() {
+    connections.refuseWith(new SQLException("server text", "28P01"));
+    assertSaysWrongPassword(runtime());
+  }
+
+  @Test
+  void wrongPasswordOfTheDispatcher_isSaid() {
+    GatedConnections dispatcher = new GatedConnections(store.database.dispatcher(), name -> true);
+    dispatcher.refuseWith(new SQLException("server text", "28P01"));
+    assertSaysWrongPassword(
+        store
+            .builder()
+            .dispatcher(dispatcher)
+            .register(Body.executor(definition, WorkerFixture.succeeding())));
+  }
+
+  private static void assertSaysWrongPassword(WorkerBuilder worker) {
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+
+      WorkerHealth health = host.health();
+      assertThat(health.problem()).contains(Problem.STORE_UNAVAILABLE);
+      assertThat(health.detail()).contains("SQLSTATE 28P01, the password or the role is wrong");
+      assertThat(health.toString()).doesNotContain("server text");
+    }
+  }
+
+  private void assertUnavailableUntilOpen() {
+    WorkerBuilder worker = runtime();
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+      assertThat(host.health().problem()).contains(Problem.STORE_UNAVAILABLE);
+      connections.open();
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+    }
+  }
+
+  @Test
+  void rotatedEpoch_makesTheHostIncompatibleAndOneOfTheNewEpochGoesOn() {
+    WorkerBuilder old = runtime();
+    UUID next = UUID.randomUUID();
+    WorkerBuilder fresh =
+        store
+            .builder(StoreIdentity.of(store.identity().storeId(), next))
+            .register(Body.executor(definition, WorkerFixture.succeeding()));
+    try (Worker host = old.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+
+      rotateTo(next);
+
+      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
+      WorkId work = acceptIn(next);
+      try (Worker successor = fresh.options(WorkerFixture.quick().build()).start()) {
+        WorkerFixture.untilSucceeded(store, work);
+        assertThat(successor.health().isHealthy()).isTrue();
+      }
+      assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
+    }
+  }
+
+  /** So that a rotation needs no gap between the hosts of both epochs. */
+  @Test
+  void hostOfTheNextEpoch_waitsForItsRotation() {
+    UUID next = UUID.randomUUID();
+    WorkerBuilder worker =
+        store
+            .builder(StoreIdentity.of(store.identity().storeId(), next))
+            .register(Body.executor(definition, WorkerFixture.succeeding()));
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+
+      rotateTo(next);
+
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, acceptIn(next));
+    }
+  }
+
+  @Test
+  void hostOfAnOtherStore_isIncompatible() {
+    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
+    WorkerBuilder worker =
+        store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(host.health().problem()).contains(Problem.STORE_MISMATCH);
+      assertThat(store.database.queryValue("SELECT count(*) FROM durable.worker")).isEqualTo("0");
+    }
+  }
+
+  /** Between two heartbeats it once said that it had not started, without a reason. */
+  @Test
+  void hostOfAnotherStore_staysIncompatible() {
+    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
+    WorkerBuilder worker =
+        store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
+    AtomicInteger inARow = new AtomicInteger();
+    try (Worker host = worker.options(HostOptions.standard()).start()) {
+      WorkerFixture.until(
+          () -> {
+            boolean isSaid = host.health().state() == WorkerHealth.State.INCOMPATIBLE;
+            return inARow.updateAndGet(before -> isSaid ? before + 1 : 0) == 50;
+          });
+    }
+  }
+
+  @Test
+  void missingSchema_isIncompatibleUntilItIsThere() {
+    store.database.execute("ALTER SCHEMA durable RENAME TO elsewhere");
+    try (Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(host.health().problem()).contains(Problem.SCHEMA_MISSING);
+
+      store.database.execute("ALTER SCHEMA elsewhere RENAME TO durable");
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+    }
+  }
+
+  @Test
+  void secondWorkerWithTheSameId_waitsUntilTheFirstHasStopped() {
+    UUID id = UUID.randomUUID();
+    Worker first = runtimeOf(id).options(WorkerFixture.quick().build()).start();
+    WorkerFixture.untilState(first, WorkerHealth.State.HEALTHY);
+
+    HostOptions patient = WorkerFixture.quick().heartbeat(Duration.ofMinutes(1)).build();
+    try (Worker second = runtimeOf(id).options(patient).start()) {
+      WorkerFixture.untilState(second, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(second.health().problem()).contains(Problem.WORKER_IDENTITY_CONFLICT);
+      WorkerFixture.untilHealthy(first);
+
+      first.close();
+      WorkerFixture.untilState(second, WorkerHealth.State.HEALTHY);
+    }
+  }
+
+  @Test
+  void workerThatDied_isReplacedWhenItHasMissedItsReports() {
+    UUID id = UUID.randomUUID();
+    store.database.execute(
+        "INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, heartbeat_at, drain_requested_at) VALUES ('%s', gen_random_uuid(), 'killed', gen_random_uuid(), clock_timestamp() - interval '300 ms', now())"
+            .formatted(id));
+
+    try (Worker host =
+        runtimeOf(id).options(WorkerFixture.quick().displayName("successor").build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      assertThat(
+              store.database.queryValue(
+                  "SELECT display_name || ' ' || (epoch = '%s') || ' ' || (started_at > heartbeat_at - interval '1 hour') FROM durable.worker"
+                      .formatted(store.identity().epoch())))
+          .isEqualTo("successor true true");
+    }
+  }
+
+  @Test
+  void workerWhoseIdWasTakenOver_stopsClaiming() {
+    UUID id = UUID.randomUUID();
+    WorkerBuilder worker = runtimeOf(id);
+    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      store.database.execute(
+          "UPDATE durable.worker SET incarnation = gen_random_uuid(), heartbeat_at = clock_timestamp() + interval '1 hour'");
+      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+
+      WorkId work = store.enqueue(definition);
+      assertThat(store.state(work)).isEqualTo("ready");
+      store.database.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
+
+      WorkerFixture.untilSucceeded(store, work); // the other one has missed its reports
+    }
+  }
+
+  private String heartbeat() {
+    return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
+  }
+
+  private WorkId acceptIn(UUID epoch) {
+    StoreIdentity identity = StoreIdentity.of(store.identity().storeId(), epoch);
+    Enqueuer acceptance =
+        new Enqueuer(identity, store.database.runtime(), EnqueueLimits.standard(), true);
+    return new WorkId(
+        acceptance.enqueue(Store.request(definition, Store.SCOPE)).orElseThrow().workId());
+  }
+
+  private void rotateTo(UUID next) {
+    StoreAdministration.of(store.database.owner())
+        .rotateEpoch(store.identity().epoch(), EpochChange.of(next, "deployer", "after a restore"))
+        .orElseThrow();
+  }
+
+  private WorkerBuilder runtimeOf(UUID id) {
+    return store
+        .builder()
+        .workerId(id)
+        .register(Body.executor(definition, WorkerFixture.succeeding()));
+  }
+
+  private WorkerBuilder runtime() {
+    return store
+        .builder(connections)
+        .register(Body.executor(definition, WorkerFixture.succeeding()));
+  }
+}

@@ -1,0 +1,47 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Two instances of an application that is deployed for the first time. */
+class ConcurrentStartTest {
+
+  /** More than one for a longer look: {@code -Dfence.test.rounds=20}. */
+  private static final int ROUNDS = Integer.getInteger("fence.test.rounds", 1);
+
+  @Test
+  void emptyDatabase_letsBothComeUp() {
+    for (int round = 0; round < ROUNDS; round++) {
+      TestDatabase database = TestDatabase.create();
+      CyclicBarrier together = new CyclicBarrier(2);
+      List<CompletableFuture<ConfigurableApplicationContext>> both =
+          Stream.of(1, 2)
+              .map(i -> CompletableFuture.supplyAsync(() -> start(database, together)))
+              .toList();
+      for (CompletableFuture<ConfigurableApplicationContext> each : both) {
+        try (ConfigurableApplicationContext application = each.join()) {
+          assertThat(application.isRunning()).isTrue();
+        }
+      }
+    }
+  }
+
+  private static ConfigurableApplicationContext start(
+      TestDatabase database, CyclicBarrier together) {
+    try {
+      together.await();
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
+    return SpringApplication.run(
+        ShopApplication.class,
+        database.settings("--spring.main.web-application-type=none", "--fence.schema=deploy"));
+  }
+}

@@ -1,0 +1,45 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.spring.SmallContext.OneDatabase;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+
+/** A hardened set-up: the application's login owns nothing, and each service has its own. */
+class RestrictedRolesTest {
+
+  private static final TestDatabase DATABASE = TestDatabase.create();
+
+  private static Map<String, Object> settings() {
+    Map<String, Object> settings = new HashMap<>();
+    settings.put("fence.schema", "deploy");
+    settings.put("fence.retention.keep-work", "30d");
+    for (String service : List.of("owner", "dispatcher", "operator", "retention")) {
+      String role = "fence_spring_" + service;
+      DATABASE.createLogin(role);
+      settings.put("fence." + service + ".username", role);
+      settings.put("fence." + service + ".password", TestDatabase.PASSWORD);
+    }
+    DATABASE.execute("alter database " + DATABASE.name() + " owner to fence_spring_owner");
+    return settings;
+  }
+
+  @Test
+  void eachLogin_isGrantedAndUsed() {
+    try (var context = SmallContext.start(DATABASE, settings(), OneDatabase.class, Ping.class)) {
+      WorkQueue queue = context.getBean(WorkQueue.class);
+      queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
+      Eventually.that(
+          () ->
+              assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
+                  .isEqualTo(WorkState.SUCCEEDED));
+      assertThat(context.getBeanNamesForType(DataSource.class)).hasSize(1);
+    }
+  }
+}

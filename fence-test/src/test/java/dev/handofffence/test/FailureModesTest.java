@@ -1,0 +1,340 @@
+package dev.handofffence.test;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkExit.failedWithoutEffect;
+import static dev.handofffence.WorkExit.retryBeforeEffect;
+import static dev.handofffence.WorkExit.succeeded;
+import static dev.handofffence.test.TestingPageTest.withoutSpaces;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.HandoffNotCommittedException;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.function.Function;
+import org.jooq.DSLContext;
+import org.jooq.exception.DataAccessException;
+import org.junit.jupiter.api.Test;
+
+/** Executors that do right, and one for each mistake. */
+@FenceTest
+final class FailureModesTest {
+
+  private static final WorkContract<String, String> CONTRACT = contract(PROVIDER_KEYED);
+
+  private final FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
+  private final TestWorker worker;
+  private final DSLContext db;
+
+  FailureModesTest(TestWorker worker, DSLContext db) {
+    this.worker = worker;
+    this.db = db;
+  }
+
+  private static WorkContract<String, String> contract(ProviderSafety safety) {
+    return WorkContract.of("charge-card", String.class, String.class, safety);
+  }
+
+  private interface Execution {
+    WorkExit<String> execute(WorkContext<String, String> work) throws Exception;
+  }
+
+  private record Executor(WorkContract<String, String> contract, Execution execution)
+      implements WorkExecutor<String, String> {
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+      return execution.execute(work);
+    }
+  }
+
+  private void check(WorkExecutor<String, String> executor) {
+    worker.register(executor);
+    worker.verifyFailureModes(executor.contract().request("order-1", "a card"), bank);
+  }
+
+  private void assertRight(Execution execution) {
+    assertThatCode(() -> check(new Executor(CONTRACT, execution))).doesNotThrowAnyException();
+  }
+
+  private void assertMistake(Mistake mistake, String when, Execution execution) {
+    assertThatThrownBy(() -> check(new Executor(CONTRACT, execution)))
+        .isInstanceOf(AssertionError.class)
+        .message()
+        .satisfies(
+            message ->
+                assertThat(withoutSpaces(message))
+                    .contains(
+                        mistake.seen() + " Seen when " + when + ":", "Fix: " + mistake.fix()));
+  }
+
+  @Test
+  void plainExecutor_passes() {
+    assertRight(work -> work.handOff(tx -> true).thenSend(bank::call));
+  }
+
+  @Test
+  void executorThatOnlyAPersonCanHelp_passes() {
+    assertThatCode(
+            () ->
+                check(
+                    new Executor(
+                        contract(ProviderSafety.MANUAL_RESOLUTION),
+                        work -> work.handOff(tx -> true).thenSend(bank::call))))
+        .doesNotThrowAnyException();
+  }
+
+  @Test
+  void idempotentExecutor_needsNoHandoff() {
+    assertThatCode(
+            () ->
+                check(
+                    new Executor(
+                        contract(ProviderSafety.IDEMPOTENT),
+                        work -> succeeded(bank.call(UUID.randomUUID())))))
+        .doesNotThrowAnyException();
+  }
+
+  @Test
+  void executorWithItsOwnTransactions_passes() {
+    assertRight(
+        work ->
+            handedOff(work) && !work.cancellation().isCancelled()
+                ? succeeded(bank.call(work.providerKey()))
+                : retryBeforeEffect("not_handed_off"));
+  }
+
+  private boolean handedOff(WorkContext<String, String> work) {
+    try {
+      OperationResult<HandoffResult> answer =
+          db.transactionResult(
+              tx -> work.fence().execute(tx, (same, token) -> true, work.cancellation()));
+      if (!answer.isSuccess()) {
+        return false;
+      }
+      work.fence().requireCommitted(answer.orElseThrow());
+      return true;
+    } catch (CancellationException | DataAccessException | HandoffNotCommittedException e) {
+      return false;
+    }
+  }
+
+  /** An executor whose provider can be asked about an effect. */
+  private record Reconciled(Execution execution, Function<UUID, Evidence<String>> answer)
+      implements WorkExecutor<String, String>, WorkReconciler<String, String> {
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return FailureModesTest.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+      return execution.execute(work);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken token) {
+      return answer.apply(work.providerKey());
+    }
+  }
+
+  @Test
+  void executorWithReconciler_passes() {
+    Reconciled executor =
+        new Reconciled(
+            work -> work.handOff(tx -> true).thenSend(bank::call),
+            key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notApplied());
+    assertThatCode(() -> check(executor)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void reconcilerThatGuesses_isFound() {
+    Reconciled executor =
+        new Reconciled(
+            work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
+    assertThatThrownBy(() -> check(executor))
+        .hasMessageContaining(Mistake.REPEATED_EFFECT.seen())
+        .hasMessageContaining("the provider's answer was lost");
+  }
+
+  @Test
+  void sendInsideTheStep_isFound() {
+    assertMistake(
+        Mistake.SENT_IN_STEP,
+        "nothing went wrong",
+        work ->
+            work.handOff(tx -> !bank.call(work.providerKey()).isEmpty()).thenSend(key -> "ch_1"));
+  }
+
+  @Test
+  void sendBeforeTheHandoff_isFound() {
+    assertMistake(
+        Mistake.SENT_BEFORE_HANDOFF,
+        "nothing went wrong",
+        work -> {
+          String answer = bank.call(work.providerKey());
+          return work.handOff(tx -> true).thenSend(key -> answer);
+        });
+  }
+
+  @Test
+  void sendWithoutHandoff_isFound() {
+    assertMistake(
+        Mistake.SENT_WITHOUT_HANDOFF,
+        "nothing went wrong",
+        work -> succeeded(bank.call(work.providerKey())));
+  }
+
+  @Test
+  void retryBeforeEffectAfterSend_isFound() {
+    assertMistake(
+        Mistake.DENIED_EFFECT,
+        "the provider's answer was lost (IllegalStateException)",
+        work ->
+            work.handOff(tx -> true)
+                .ifThrown(IllegalStateException.class, e -> retryBeforeEffect("again"))
+                .thenSend(bank::call));
+  }
+
+  @Test
+  void timeoutTakenForFailure_isFoundAsThePageSays() {
+    Executor executor =
+        new Executor(
+            CONTRACT,
+            work ->
+                work.handOff(tx -> true)
+                    .ifThrown(SocketTimeoutException.class, e -> failedWithoutEffect("timeout"))
+                    .thenSend(bank::call));
+    assertThatThrownBy(() -> check(executor))
+        .satisfies(
+            e -> assertThat(Files.readString(TestingPageTest.PAGE)).contains(e.getMessage()));
+  }
+
+  @Test
+  void timeoutOfTheClientTakenForFailure_isFound() {
+    final class BankTimeout extends RuntimeException {
+      private static final long serialVersionUID = 1L;
+    }
+    bank.mayThrow(BankTimeout::new);
+    assertMistake(
+        Mistake.DENIED_EFFECT,
+        "the provider's answer was lost (BankTimeout)",
+        work ->
+            work.handOff(tx -> true)
+                .ifThrown(BankTimeout.class, e -> failedWithoutEffect("timeout"))
+                .thenSend(bank::call));
+  }
+
+  @Test
+  void randomKey_isFound() {
+    assertMistake(
+        Mistake.OTHER_KEY,
+        "nothing went wrong",
+        work -> work.handOff(tx -> true).thenSend(key -> bank.call(UUID.randomUUID())));
+  }
+
+  @Test
+  void swallowedException_isFound() {
+    assertMistake(
+        Mistake.CLAIMED_EFFECT,
+        "the provider failed before its effect (IllegalStateException)",
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(
+                    key -> {
+                      try {
+                        return bank.call(key);
+                      } catch (RuntimeException e) {
+                        return "no answer";
+                      }
+                    }));
+  }
+
+  @Test
+  void ledgerRowTakenForNo_isFound() {
+    assertMistake(
+        Mistake.LEDGER_AS_NO,
+        "another worker took over between commit and send",
+        work ->
+            work.handOff(
+                    tx ->
+                        tx.execute(
+                                "insert into charge values (?, ?) on conflict do nothing",
+                                work.providerKey(),
+                                work.id())
+                            == 1)
+                .thenSend(bank::call));
+  }
+
+  @Test
+  void secondSend_isFound() {
+    assertMistake(
+        Mistake.SENT_TWICE,
+        "nothing went wrong",
+        work -> work.handOff(tx -> true).thenSend(key -> bank.call(key) + bank.call(key)));
+  }
+
+  @Test
+  void ignoredToken_isFound() {
+    assertMistake(
+        Mistake.IGNORED_TOKEN,
+        "the token fired between commit and send",
+        work ->
+            handedOff(work)
+                ? succeeded(bank.call(work.providerKey()))
+                : retryBeforeEffect("not_handed_off"));
+  }
+
+  @Test
+  void stateInAField_isFound() {
+    UUID[] field = new UUID[1];
+    assertMistake(
+        Mistake.KEPT_STATE,
+        "another Work ran between commit and send",
+        work ->
+            work.handOff(
+                    tx -> {
+                      field[0] = work.providerKey();
+                      return true;
+                    })
+                .thenSend(key -> bank.call(field[0])));
+  }
+
+  @Test
+  void providerThatDropsNoRepetition_isFound() {
+    FakeProvider<String> unkeyed = FakeProvider.unkeyed(() -> "ch_1");
+    worker.register(
+        new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(unkeyed::call)));
+    assertThatThrownBy(
+            () -> worker.verifyFailureModes(() -> CONTRACT.request("order-1", "a card"), unkeyed))
+        .hasMessageContaining(Mistake.REPEATED_EFFECT.seen());
+  }
+
+  @Test
+  void requestThatFailsAnyway_isRefused() {
+    Executor denied =
+        new Executor(CONTRACT, work -> work.handOff(tx -> false).thenSend(bank::call));
+    assertThatThrownBy(() -> check(denied)).hasMessageEndingWith("this one is FAILED (denied)");
+  }
+
+  @Test
+  void executorOfAnotherProvider_isRefused() {
+    Executor other = new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(key -> ""));
+    assertThatThrownBy(() -> check(other)).hasMessageContaining("has not called this FakeProvider");
+  }
+}
