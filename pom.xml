@@ -36,21 +36,21 @@
   </scm>
 
   <modules>
-    <module>fence-testing</module>
-    <module>fence-codegen</module>
+    <module>internal/test-support</module>
+    <module>modules/fence-codegen</module>
     <module>fence-generated</module>
     <module>fence-core</module>
-    <module>fence-test</module>
-    <module>fence-telemetry</module>
-    <module>fence-spring-boot-starter</module>
-    <module>fence-spring-boot-4</module>
-    <module>spring-shop</module>
-    <module>fence-console</module>
-    <module>fence-cli</module>
-    <module>handoff-fence-bom</module>
+    <module>modules/fence-test</module>
+    <module>modules/fence-telemetry</module>
+    <module>modules/fence-spring-boot-starter</module>
+    <module>internal/spring-boot-4-tests</module>
+    <module>examples/spring-shop</module>
+    <module>modules/fence-console</module>
+    <module>modules/fence-cli</module>
+    <module>modules/fence-bom</module>
     <module>consumer-it</module>
     <module>examples/comparison</module>
-    <module>rails</module>
+    <module>internal/rails</module>
   </modules>
 
   <properties>
@@ -62,7 +62,7 @@
     <release.scm/>
     <release.developer/>
     <!-- Published are the modules that say false: fence-core, fence-generated, fence-codegen, fence-test,
-         fence-telemetry, fence-spring-boot-starter and handoff-fence-bom. -->
+         fence-telemetry, fence-spring-boot-starter and fence-bom. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <flatten.mode>resolveCiFriendliesOnly</flatten.mode>
     <javadoc.doclint>all,-missing</javadoc.doclint>
@@ -153,7 +153,7 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
-        <artifactId>fence-testing</artifactId>
+        <artifactId>test-support</artifactId>
         <version>${project.version}</version>
         <scope>test</scope>
       </dependency>
@@ -575,7 +575,7 @@
     <profile>
       <id>benchmarks</id>
       <modules>
-        <module>benchmarks</module>
+        <module>internal/benchmarks</module>
       </modules>
     </profile>
     <!-- mvn -q -Pbenchmarks -Dbench=throughput: build what a run needs and run it. -->
@@ -728,7 +728,7 @@
       </build>
     </profile>
 
-    <!-- mvn -q -pl rails -Drail=packed: one of the rails; the module rails has the other half. -->
+    <!-- mvn -q -pl internal/rails -Drail=packed: one of the rails; the module rails has the other half. -->
     <profile>
       <id>rail</id>
       <activation>
@@ -759,7 +759,7 @@
       </build>
     </profile>
 
-    <!-- mvn -Pshop -pl spring-shop -am: build what the example on Spring Boot needs and run it. -->
+    <!-- mvn -Pshop -pl examples/spring-shop -am: build what the example on Spring Boot needs and run it. -->
     <profile>
       <id>shop</id>
       <properties>

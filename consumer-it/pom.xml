@@ -38,7 +38,7 @@
 
     <dependency>
       <groupId>dev.handofffence</groupId>
-      <artifactId>fence-testing</artifactId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -68,7 +68,7 @@
 &lt;generator>
 &lt;name>dev.handofffence.codegen.MigratedSchemaGenerator&lt;/name>
 &lt;java>&lt;![CDATA[</header>
-                  <path path="../fence-codegen/src/main/java/dev/handofffence/codegen/MigratedSchemaGenerator.java" />
+                  <path path="../modules/fence-codegen/src/main/java/dev/handofffence/codegen/MigratedSchemaGenerator.java" />
                   <footer filtering="false">]]&gt;&lt;/java>
 &lt;/generator>
 &lt;/configuration></footer>

@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>dev.handofffence</groupId>
-      <artifactId>fence-testing</artifactId>
+      <artifactId>test-support</artifactId>
       <scope>compile</scope>
     </dependency>
     <dependency>

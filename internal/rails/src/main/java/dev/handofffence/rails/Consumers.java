@@ -1,0 +1,84 @@
+package dev.handofffence.rails;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Applications that know the library from a repository alone. */
+final class Consumers {
+
+  private static final String TEST = "src/test/java/dev/handofffence/shop/";
+
+  /** Tests of a page of this repository, which a stranger does not have. */
+  private static final List<String> OF_THE_PAGE =
+      List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
+
+  private final RailRun run;
+  private final Path application;
+  private final Path packed;
+  private final List<String> arguments = new ArrayList<>();
+
+  Consumers(RailRun run, Publication publication, Versions versions) {
+    Path source = publication.source();
+    Repository repository = publication.repository();
+    this.run = run;
+    this.application = source.resolve("consumer-it");
+    this.packed = source.resolve("internal/rails/src/packed");
+    arguments.addAll(versions.asArguments());
+    arguments.add("-Dmaven.repo.local=" + repository.folder());
+    arguments.add("-Dfence.version=" + repository.version());
+    arguments.add("-Dfence.facts=" + run.facts());
+  }
+
+  /**
+   * Builds and tests the application of consumer-it.
+   *
+   * @param modular as a module, or else on the class path
+   * @param more arguments, which beat the usual versions
+   */
+  void application(String name, boolean modular, String... more) throws IOException {
+    Path project = run.path(name.replaceAll("\\W+", "-"));
+    Folders.copy(application.resolve("src"), project.resolve("src"));
+    Folders.copy(packed.resolve("server"), project);
+    Folders.copy(packed.resolve("application"), project);
+    for (String test : OF_THE_PAGE) {
+      Files.delete(project.resolve(TEST + test + ".java"));
+    }
+    if (!modular) {
+      Files.delete(project.resolve("src/main/java/module-info.java"));
+    }
+    List<String> all = new ArrayList<>(List.of("-Dfence.modular=" + modular));
+    all.addAll(List.of(more));
+    verify("consumer " + name, project, all.toArray(String[]::new));
+  }
+
+  /** Builds and tests an application that has no jOOQ in its code. */
+  void plain() throws IOException {
+    Path project = run.path("plain");
+    Folders.copy(packed.resolve("server"), project);
+    Folders.copy(packed.resolve("plain"), project);
+    verify("consumer plain", project);
+  }
+
+  private void verify(String step, Path project, String... more) throws IOException {
+    try {
+      run.maven(step, project, arguments("verify", more));
+    } finally {
+      run.gather(project);
+    }
+  }
+
+  /** Returns the folder with what is special about packed consumers. */
+  Path packed() {
+    return packed;
+  }
+
+  List<String> arguments(String goal, String... more) {
+    return Stream.of(Stream.of(goal), arguments.stream(), Stream.of(more))
+        .flatMap(part -> part)
+        .toList();
+  }
+}

@@ -1,0 +1,33 @@
+package dev.handofffence.rails;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class PublishedTest {
+
+  private static final String IS_PUBLISHED = "<maven.deploy.skip>false</maven.deploy.skip>";
+
+  @Test
+  void published_isEveryModuleWhosePomSaysSo() throws IOException {
+    List<String> published = new ArrayList<>();
+    try (Stream<Path> modules = Files.walk(Path.of("../.."), 2)) {
+      for (Path module : modules.toList()) {
+        Path pom = module.resolve("pom.xml");
+        if (Files.exists(pom) && Files.readString(pom).contains(IS_PUBLISHED)) {
+          published.add(module.getFileName().toString());
+        }
+      }
+    }
+
+    List<String> listed = new ArrayList<>(Published.LIBRARIES);
+    listed.add(Published.BOM);
+    assertThat(listed).containsExactlyInAnyOrderElementsOf(published);
+  }
+}

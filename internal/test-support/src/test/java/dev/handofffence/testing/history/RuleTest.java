@@ -1,0 +1,312 @@
+package dev.handofffence.testing.history;
+
+import static dev.handofffence.testing.history.Story.ALICE;
+import static dev.handofffence.testing.history.Story.BOB;
+import static dev.handofffence.testing.history.Story.WORK;
+import static dev.handofffence.testing.history.Story.accepted;
+import static dev.handofffence.testing.history.Story.at;
+import static dev.handofffence.testing.history.Story.attempt;
+import static dev.handofffence.testing.history.Story.effect;
+import static dev.handofffence.testing.history.Story.ended;
+import static dev.handofffence.testing.history.Story.held;
+import static dev.handofffence.testing.history.Story.inDoubt;
+import static dev.handofffence.testing.history.Story.leased;
+import static dev.handofffence.testing.history.Story.permit;
+import static dev.handofffence.testing.history.Story.ready;
+import static dev.handofffence.testing.history.Story.succeeded;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.testing.history.Fact.Activated;
+import dev.handofffence.testing.history.Fact.AtRest;
+import dev.handofffence.testing.history.Fact.Callback;
+import dev.handofffence.testing.history.Fact.Canceled;
+import dev.handofffence.testing.history.Fact.Disabled;
+import dev.handofffence.testing.history.Fact.Dispatch;
+import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.Event;
+import dev.handofffence.testing.history.Fact.Handoff;
+import dev.handofffence.testing.history.Fact.Invocation;
+import dev.handofffence.testing.history.Fact.Lease;
+import dev.handofffence.testing.history.Fact.Permit;
+import dev.handofffence.testing.history.Fact.Reconciliation;
+import dev.handofffence.testing.history.Fact.Restored;
+import dev.handofffence.testing.history.Fact.Work;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Each rule has a history that breaks it, and one that is almost the same and breaks none. */
+class RuleTest {
+
+  private static final UUID OTHER = UUID.fromString("00000000-0000-0000-0000-00000000000f");
+
+  private static final Map<Rule, Story> BROKEN = new EnumMap<>(Rule.class);
+  private static final Map<Rule, Story> SOUND = new EnumMap<>(Rule.class);
+
+  private static void rule(Rule rule, Story broken, Story sound) {
+    BROKEN.put(rule, broken);
+    SOUND.put(rule, sound);
+  }
+
+  static {
+    rule(
+        Rule.DISPATCH_ROW_HAS_A_WORK,
+        ready("idempotent").without(Work.class).without(Enqueued.class),
+        ready("idempotent").without(Enqueued.class));
+    rule(
+        Rule.PROVIDER_KEY_IS_THE_WORK,
+        succeeded("idempotent").and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
+        succeeded("idempotent").and(new Effect(at(50), ALICE, 1, WORK, true, at(20))));
+    rule(Rule.DISPATCH_ROW_GOES_WITH_THE_END, ended("failed").and(leased(500)), ended("failed"));
+    rule(
+        Rule.UNRESOLVED_PERMIT_IS_DOUBT,
+        ready("idempotent").and(permit(1, 1, "unresolved", 10, 60)),
+        ready("idempotent").and(permit(1, 1, "no_effect", 10, 60)));
+    rule(
+        Rule.NO_FAILURE_IN_DOUBT,
+        ended("failed").and(permit(2, 2, "unresolved", 160, 200)),
+        ended("failed").and(permit(2, 2, "no_effect", 160, 200)));
+    rule(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT, accepted("idempotent"), succeeded("idempotent"));
+    rule(
+        Rule.EVERY_WORK_ENDS,
+        inDoubt("manual_resolution").and(new AtRest(at(900))),
+        succeeded("manual_resolution").and(new Callback(at(70), "succeeded"), new AtRest(at(900))));
+    rule(
+        Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS,
+        succeeded("idempotent").and(new Activated(at(30), 2)),
+        succeeded("idempotent").and(new Activated(at(31), 2)));
+    rule(
+        Rule.HANDOFF_HOLDS_ITS_CLAIM,
+        inDoubt("idempotent").and(new Handoff(at(61), ALICE, 1)),
+        inDoubt("idempotent").and(new Handoff(at(60), ALICE, 1)));
+    rule(
+        Rule.WHAT_WAS_TOLD_STAYS,
+        ended("failed").and(new Canceled(at(60))),
+        ended("canceled").and(new Canceled(at(60))));
+    rule(
+        Rule.COMMAND_HAS_ONE_WORK,
+        succeeded("idempotent")
+            .and(new Enqueued(at(2), OTHER, "tenant/command", Duration.ZERO, null)),
+        succeeded("idempotent")
+            .and(new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, null)));
+    rule(
+        Rule.DISABLED_SCOPE_IS_QUIET,
+        succeeded("idempotent").and(new Disabled(at(29))),
+        succeeded("idempotent").and(new Disabled(at(30))));
+    rule(Rule.TAKEN_IN_TIME, succeeded("idempotent").and(deadline(10)), ready("idempotent"));
+    rule(
+        Rule.CLAIMS_FOLLOW_EACH_OTHER,
+        inDoubt("idempotent").and(permit(2, 1, "unresolved", 59, 300)),
+        inDoubt("idempotent").and(permit(2, 1, "unresolved", 60, 300)));
+    rule(
+        Rule.CLAIM_AND_PERMIT_ARE_ONE,
+        accepted("idempotent").and(leased(500), held(BOB)),
+        accepted("idempotent").and(leased(500), held(ALICE)));
+    rule(
+        Rule.NO_PERMIT_NO_EFFECT,
+        accepted("idempotent")
+            .and(leased(500), held(ALICE), new Invocation(at(20), ALICE, 1, false)),
+        accepted("idempotent")
+            .and(leased(500), held(ALICE), new Invocation(at(20), ALICE, 1, true)));
+    rule(
+        Rule.ONE_INVOCATION_FOR_A_PERMIT,
+        inDoubt("idempotent").and(attempt(1)).and(new Invocation(at(70), ALICE, 1, true)),
+        inDoubt("idempotent")
+            .and(attempt(1))
+            .and(new Invocation(at(70), ALICE, 1, true), permit(2, 1, "unresolved", 65, 90)));
+    rule(
+        Rule.NO_EFFECT_MEANS_NONE,
+        ready("idempotent").and(permit(1, 1, "no_effect", 10, 60)).and(attempt(1)),
+        ready("idempotent")
+            .and(permit(1, 1, "no_effect", 10, 60))
+            .and(attempt(1))
+            .without(Effect.class));
+    rule(
+        Rule.LEASE_HAS_AN_END,
+        accepted("idempotent").and(leased(5_011), held(ALICE)),
+        accepted("idempotent").and(leased(5_010), held(ALICE)));
+    rule(
+        Rule.SUCCESS_IS_OF_ITS_CLAIM,
+        accepted("idempotent")
+            .and(permit(1, 1, "unresolved", 10, 60), permit(2, 2, "applied", 160, 200))
+            .and(attempt(1)),
+        accepted("idempotent")
+            .and(permit(1, 1, "applied", 10, 60), permit(2, 2, "unresolved", 160, 200))
+            .and(attempt(1)));
+    rule(
+        Rule.SUCCESS_IS_IN_TIME,
+        succeeded("idempotent").and(deadline(60)),
+        succeeded("idempotent").and(deadline(61)));
+    rule(
+        Rule.END_IS_TOLD_ONCE,
+        ended("failed").and(new Callback(at(70), "failed"), new Callback(at(80), "failed")),
+        ended("failed").and(new Callback(at(70), "failed")));
+    rule(
+        Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED,
+        inDoubt("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
+        inDoubt("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
+    rule(
+        Rule.NO_SECOND_EFFECT,
+        succeeded("manual_resolution").and(effect(50)),
+        succeeded("provider_keyed").and(effect(50)));
+    rule(
+        Rule.ATTEMPTS_ARE_LIMITED,
+        inDoubt("idempotent").and(permit(2, 4, "unresolved", 900, 950)),
+        inDoubt("idempotent").and(permit(2, 3, "unresolved", 900, 950)));
+    rule(
+        Rule.RETRY_WAITS,
+        inDoubt("idempotent").and(permit(2, 2, "unresolved", 159, 200)),
+        inDoubt("idempotent").and(permit(2, 2, "unresolved", 160, 200)));
+    rule(
+        Rule.SENT_AFTER_THE_COMMIT,
+        succeeded("idempotent").without(Handoff.class).and(new Handoff(at(41), ALICE, 1)),
+        succeeded("idempotent").without(Handoff.class).and(new Handoff(at(40), ALICE, 1)));
+    rule(
+        Rule.RECONCILER_IS_ASKED_IN_TIME,
+        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(559))),
+        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(560))));
+  }
+
+  private static Enqueued deadline(int millis) {
+    return new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
+  }
+
+  private static Event suspended(int millis) {
+    return new Event(at(millis), "suspended", 1, null);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void brokenHistory_isNamed(Rule rule) {
+    assertThat(rule.breaches(requireNonNull(BROKEN.get(rule)).history())).isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void historyThatJustHolds_breaksNoRuleAtAll(Rule rule) {
+    assertThat(HistoryChecker.violations(requireNonNull(SOUND.get(rule)).history())).isEmpty();
+  }
+
+  /** What the protocol says is what the checker holds; a change of the page is seen here. */
+  @ParameterizedTest
+  @EnumSource
+  void sentence_isOfTheProtocol(Rule rule) throws IOException {
+    String page = Files.readString(Path.of("../../docs/protocol.md")).replaceAll("\\s+", " ");
+
+    assertThat(page.contains(rule.sentence())).as(rule.sentence()).isTrue();
+  }
+
+  @Test
+  void effectOfAnEndedWorkThatRanAgain_mayBeLostWithARestore() {
+    Story again = ended("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
+
+    assertThat(Rule.NO_FAILURE_IN_DOUBT.breaches(again.history())).isNotEmpty();
+    assertThat(
+            Rule.NO_FAILURE_IN_DOUBT.breaches(again.and(new Restored(at(100), at(70))).history()))
+        .isEmpty();
+  }
+
+  @Test
+  void endAfterARestore_isStillWrongWithAnEffectThatWasLost() {
+    Story ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
+
+    assertThat(Rule.NO_FAILURE_IN_DOUBT.breaches(ended.history())).isNotEmpty();
+  }
+
+  /** A Work of the soak was once accused of an attempt that began in time. */
+  @Test
+  void ageOfAWork_countsFromWhenItWasDue() {
+    Story delayed =
+        accepted("idempotent")
+            .without(Enqueued.class)
+            .and(new Enqueued(at(1), WORK, "tenant/command", Duration.ofSeconds(1), null));
+
+    delayed.and(permit(1, 1, "unresolved", 10_999, 11_100));
+    assertThat(Rule.TAKEN_IN_TIME.breaches(delayed.history())).isEmpty();
+
+    delayed.and(permit(2, 2, "unresolved", 11_000, 11_100));
+    assertThat(Rule.TAKEN_IN_TIME.breaches(delayed.history())).isNotEmpty();
+  }
+
+  @Test
+  void endThatIsNotTold_isNamedWhenThereWasTime() {
+    assertThat(HistoryChecker.violations(ended("failed").and(new AtRest(at(900))).history()))
+        .extracting(Violation::rule)
+        .containsExactly(Rule.END_IS_TOLD_ONCE);
+  }
+
+  @Test
+  void endThatIsToldAsAnother_isNamed() {
+    assertThat(
+            HistoryChecker.violations(
+                ended("failed").and(new Callback(at(70), "canceled")).history()))
+        .extracting(Violation::rule)
+        .containsExactly(Rule.END_IS_TOLD_ONCE);
+  }
+
+  /** A person lets it run again, so it ends once more and is told once more. */
+  @Test
+  void workThatRunsAgain_isToldOfEachEnd() {
+    Story again =
+        ended("failed")
+            .and(
+                new Callback(at(70), "failed"),
+                new Event(at(80), "retry", 1, "ann"),
+                new AtRest(at(900)));
+    assertThat(HistoryChecker.violations(again.history()))
+        .extracting(Violation::rule)
+        .containsExactly(Rule.END_IS_TOLD_ONCE);
+
+    assertThat(HistoryChecker.violations(again.and(new Callback(at(90), "failed")).history()))
+        .isEmpty();
+  }
+
+  @Test
+  void permitLostWithARestoredStore_isNoViolation() {
+    Story lost = ready("idempotent").and(attempt(1)).without(Handoff.class);
+    assertThat(HistoryChecker.violations(lost.history())).isNotEmpty();
+
+    assertThat(HistoryChecker.violations(lost.and(new Restored(at(70), at(5))).history()))
+        .isEmpty();
+  }
+
+  @Test
+  void workTakenAfterItsDeadline_hasALeaseOfNobodyAndNoPermit() {
+    Story taken =
+        accepted("idempotent")
+            .and(new Dispatch(at(0), "leased", 1, 1, false, at(9), new Lease(null, at(9), at(9))));
+
+    assertThat(HistoryChecker.violations(taken.history())).isEmpty();
+  }
+
+  @Test
+  void proofOfNoEffect_settlesEarlierPermitsAgain() {
+    Story proven =
+        ended("failed")
+            .without(Permit.class)
+            .and(permit(1, 1, "no_effect", 10, 900), permit(2, 2, "no_effect", 160, 900));
+
+    assertThat(HistoryChecker.violations(proven.history())).isEmpty();
+  }
+
+  @Test
+  void successByADecision_needsAnEffectOfAnyClaim() {
+    Story decided =
+        accepted("manual_resolution")
+            .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann"));
+    assertThat(HistoryChecker.violations(decided.history()))
+        .extracting(Violation::rule)
+        .containsExactly(Rule.SUCCESS_IS_OF_ITS_CLAIM);
+
+    assertThat(HistoryChecker.violations(decided.and(attempt(1)).history())).isEmpty();
+  }
+}

@@ -1,0 +1,55 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Every command that a page shows exists with its options. */
+class DocumentedCommandsTest {
+
+  private static final Path PAGES = Path.of("../../docs");
+  private static final Pattern COMMAND =
+      Pattern.compile("^(?:\\w+=\\S+ )*fence ([^#\n]+)", Pattern.MULTILINE);
+  private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
+
+  @Test
+  void everyCommandOfThePages_isUnderstood() throws IOException {
+    List<String> commands = commands();
+
+    assertThat(commands).hasSizeGreaterThan(20);
+    for (String command : commands) {
+      assertThatCode(() -> Fence.commandLine(Map.of()).parseArgs(words(command)))
+          .as("fence " + command)
+          .doesNotThrowAnyException();
+    }
+  }
+
+  private static List<String> commands() throws IOException {
+    List<String> commands = new ArrayList<>();
+    try (Stream<Path> pages = Files.list(PAGES)) {
+      for (Path page : pages.filter(file -> file.toString().endsWith(".md")).toList()) {
+        COMMAND.matcher(Files.readString(page)).results().forEach(c -> commands.add(c.group(1)));
+      }
+    }
+    return commands;
+  }
+
+  private static String[] words(String command) {
+    Matcher word = WORD.matcher(command);
+    List<String> words = new ArrayList<>();
+    while (word.find()) {
+      words.add(word.group(1) == null ? word.group(2) : word.group(1));
+    }
+    return words.toArray(String[]::new);
+  }
+}

@@ -1,0 +1,42 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What docs/console.md shows compiles. */
+class ConsolePageTest {
+
+  private static final Pattern FILE =
+      Pattern.compile(
+          "^```java (ConsoleMain.java)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+
+  @Test
+  void exampleOfThePage_compiles(@TempDir Path folder) throws IOException {
+    Matcher example = FILE.matcher(Files.readString(Path.of("../../docs/console.md")));
+    assertThat(example.find()).isTrue();
+    Path file = Files.writeString(folder.resolve(example.group(1)), example.group(2));
+
+    int result =
+        ToolProvider.getSystemJavaCompiler()
+            .run(
+                null,
+                null,
+                null,
+                "-proc:none",
+                "-cp",
+                System.getProperty("java.class.path"),
+                "-d",
+                folder.toString(),
+                file.toString());
+
+    assertThat(result).isZero();
+  }
+}

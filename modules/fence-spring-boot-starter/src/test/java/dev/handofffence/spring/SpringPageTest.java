@@ -1,0 +1,110 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/**
+ * Does what docs/spring.md says, with the database of this test, and compiles the bean of
+ * docs/console.md.
+ */
+class SpringPageTest {
+
+  private static final Path PAGES = Path.of("../..", "docs");
+  private static final Pattern FILE =
+      Pattern.compile("^```\\w+ (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+
+  @Test
+  void threeFiles_chargeACard(@TempDir Path folder) throws Exception {
+    assertThat(write("spring.md", folder)).isEqualTo(3);
+    Path classes = Files.createDirectory(folder.resolve("classes"));
+    compile(folder.resolve("src/main/java/shop/Shop.java"), classes);
+
+    PrintStream console = System.out;
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    try (URLClassLoader loader = new URLClassLoader(new URL[] {classes.toUri().toURL()}, before)) {
+      thread.setContextClassLoader(loader);
+      System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
+      try (ConfigurableApplicationContext application = start(folder, loader)) {
+        String port = application.getEnvironment().getProperty("local.server.port");
+        String order = "http://localhost:" + port + "/orders?id=4711&cents=1999";
+        assertThat(post(order)).isEqualTo("accepted");
+        Eventually.that(
+            () ->
+                assertThat(printed.toString(StandardCharsets.UTF_8))
+                    .contains("Charged 1999 cents"));
+        assertThat(post(order)).isEqualTo("accepted");
+      }
+    } finally {
+      System.setOut(console);
+      thread.setContextClassLoader(before);
+    }
+  }
+
+  @Test
+  void beanForTheConsole_compiles(@TempDir Path folder) throws IOException {
+    write("console.md", folder);
+    compile(folder.resolve("ConsoleAccess.java"), folder);
+  }
+
+  /** Writes the files of a page; returns how many there are. */
+  private static int write(String page, Path folder) throws IOException {
+    int files = 0;
+    for (Matcher block = FILE.matcher(Files.readString(PAGES.resolve(page)));
+        block.find();
+        files++) {
+      Path file = folder.resolve(block.group(1));
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, block.group(2));
+    }
+    return files;
+  }
+
+  private static void compile(Path source, Path classes) {
+    String[] arguments = {"-proc:none", "-nowarn", "-d", classes.toString(), source.toString()};
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+  }
+
+  /** This module has migrations of another shop. */
+  private static ConfigurableApplicationContext start(Path folder, ClassLoader loader)
+      throws ReflectiveOperationException {
+    Class<?> shop = loader.loadClass("shop.Shop");
+    TestDatabase database = TestDatabase.create();
+    return SpringApplication.run(
+        shop,
+        database.settings(
+            "--spring.config.location="
+                + folder.resolve("src/main/resources/application.yml").toUri(),
+            "--spring.flyway.enabled=false",
+            "--server.port=0"));
+  }
+
+  private static String post(String address) throws IOException, InterruptedException {
+    return HttpClient.newHttpClient()
+        .send(
+            HttpRequest.newBuilder(URI.create(address)).POST(BodyPublishers.noBody()).build(),
+            BodyHandlers.ofString())
+        .body();
+  }
+}

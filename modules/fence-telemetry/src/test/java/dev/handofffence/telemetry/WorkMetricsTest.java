@@ -1,0 +1,154 @@
+package dev.handofffence.telemetry;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
+import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** What Prometheus reads, and what the dashboard and the alert rules expect there. */
+class WorkMetricsTest {
+
+  private static final Path MONITORING = Path.of("monitoring");
+  private static final Pattern NAME = Pattern.compile("\\bfence_[a-z_]+");
+
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final WorkMetrics metrics = new WorkMetrics(registry);
+
+  /** A worker with a place in use. */
+  private static final class Busy implements Worker, WorkerHealth {
+
+    @Override
+    public WorkerHealth health() {
+      return this;
+    }
+
+    @Override
+    public boolean drain(Duration patience) {
+      return true;
+    }
+
+    @Override
+    public void close() {}
+
+    @Override
+    public State state() {
+      return State.HEALTHY;
+    }
+
+    @Override
+    public Optional<Problem> problem() {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> detail() {
+      return Optional.empty();
+    }
+
+    @Override
+    public int running() {
+      return 1;
+    }
+
+    @Override
+    public int concurrency() {
+      return 4;
+    }
+
+    @Override
+    public int stuck() {
+      return 0;
+    }
+  }
+
+  private void everythingHappens() {
+    metrics.watch(new Busy());
+    metrics.onAttemptStarted(Happened.success());
+    metrics.onHandoff(Happened.failure("prepared"));
+    metrics.onAttemptFinished(Happened.success());
+    metrics.onOutcomeRecorded(Happened.success());
+    metrics.onOutcomeRecorded(Happened.failure("provider_503"));
+    metrics.onLeaseLost(Happened.success());
+    try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
+      store.show(
+          List.of(
+              new Counted(WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
+              new Counted(WorkState.READY, Optional.of("provider_503"), 2, Duration.ofSeconds(5)),
+              new Counted(
+                  WorkState.SUSPENDED, Optional.of("ambiguous_outcome"), 1, Duration.ofDays(1)),
+              new Counted(WorkState.FAILED, Optional.of("declined"), 7, Duration.ofDays(2))));
+    }
+  }
+
+  @Test
+  void scrape_hasTheTenMeters() {
+    everythingHappens();
+    assertThat(registry.scrape())
+        .contains(
+            "fence_work_overdue_seconds{contract=\"charge-card\"} 90.0",
+            "fence_work_failing{code=\"provider_503\",contract=\"charge-card\"} 2.0",
+            "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"} 1.0",
+            "fence_worker_healthy 1.0",
+            "fence_worker_busy 0.25",
+            "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"} 1.0",
+            "fence_attempts_total{code=\"provider_503\",contract=\"charge-card\",outcome=\"retried\"}"
+                + " 1.0",
+            "fence_attempt_duration_seconds_bucket{contract=\"charge-card\",le=\"0.5\"} 1",
+            "fence_start_delay_seconds_bucket{contract=\"charge-card\",le=\"0.1\"} 0",
+            "fence_handoffs_total{code=\"prepared\",contract=\"charge-card\"} 1.0",
+            "fence_leases_lost_total{contract=\"charge-card\"} 1.0")
+        .doesNotContain("tenant-a", new UUID(1, 2).toString());
+  }
+
+  @Test
+  void lostLeases_areShownBeforeTheFirstOne() {
+    metrics.onAttemptStarted(Happened.success());
+    assertThat(registry.scrape()).contains("fence_leases_lost_total{contract=\"charge-card\"} 0.0");
+  }
+
+  @Test
+  void numberOfCodes_isBounded() {
+    for (int i = 0; i < 1_000; i++) {
+      metrics.onOutcomeRecorded(Happened.failure("customer_" + i));
+    }
+    assertThat(registry.find(WorkMetrics.ATTEMPTS).counters()).hasSize(101);
+    assertThat(registry.get(WorkMetrics.ATTEMPTS).tag("code", "other").counter().count())
+        .isEqualTo(900);
+  }
+
+  @Test
+  void dashboardAndAlerts_nameOnlyWhatIsThere() throws IOException {
+    everythingHappens();
+    Set<String> there = names(registry.scrape());
+    for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
+      Set<String> named = names(Files.readString(MONITORING.resolve(file)));
+      assertThat(there).as(file).containsAll(named);
+      assertThat(named).as(file).hasSize(10);
+    }
+  }
+
+  private static Set<String> names(String text) {
+    return NAME.matcher(text)
+        .results()
+        .map(MatchResult::group)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+}

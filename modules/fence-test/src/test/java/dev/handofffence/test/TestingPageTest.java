@@ -1,0 +1,37 @@
+package dev.handofffence.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Compares the page on testing with the tests of this module. */
+final class TestingPageTest {
+
+  static final Path PAGE = Path.of("../../docs/testing.md");
+
+  private static final Path SOURCES = Path.of("src/test/java/dev/handofffence/test");
+
+  /** The rest of the line says which file the block is from. */
+  private static final Pattern BLOCK =
+      Pattern.compile("^```java (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+
+  @Test
+  void everyExample_isPartOfATest() throws IOException {
+    List<MatchResult> examples = BLOCK.matcher(Files.readString(PAGE)).results().toList();
+    assertThat(examples).hasSizeGreaterThan(3);
+    for (MatchResult example : examples) {
+      String source = Files.readString(SOURCES.resolve(example.group(1)));
+      assertThat(withoutSpaces(source)).contains(withoutSpaces(example.group(2)));
+    }
+  }
+
+  static String withoutSpaces(String text) {
+    return text.replaceAll("\\s+", " ");
+  }
+}
