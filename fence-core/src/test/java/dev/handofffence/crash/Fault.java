@@ -25,12 +25,12 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "worker/Taker",
-              "c -> engine.parts().leases().take(c, lanes, places, mostOfALane)",
+              "worker/Claimer",
+              "c -> engine.parts().leases().claim(c, lanes, places, mostOfALane)",
               """
           c -> {
             c.setAutoCommit(false);
-            var lost = engine.parts().leases().take(c, lanes, places, mostOfALane);
+            var lost = engine.parts().leases().claim(c, lanes, places, mostOfALane);
             c.rollback();
             c.setAutoCommit(true);
             return lost;
@@ -122,7 +122,7 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "worker/Taker", "if (!overdue.isEmpty()) {", "if (overdue.size() > 10_000) {"));
+              "worker/Claimer", "if (!overdue.isEmpty()) {", "if (overdue.size() > 10_000) {"));
     }
   },
 
@@ -202,7 +202,7 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "acceptance/EnqueueSql",
+              "queue/EnqueueSql",
               "({0} in (select work_id from kept)) is true",
               "({0} is not null) is true"));
     }

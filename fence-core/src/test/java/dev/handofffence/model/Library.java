@@ -117,10 +117,10 @@ final class Library implements AutoCloseable {
         """
         SELECT concat_ws(' ',
             CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
-                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost, 'declined', d.declined,
+                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'declined', d.decode_failure_count,
                     'old', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
                     'doubt', d.ambiguous::text)
-                 WHEN w.ended IS NOT NULL THEN concat_ws(' ', w.ended, 'revision', w.revision)
+                 WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
                  ELSE 'succeeded' END,
             (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)
              FROM durable.permit p WHERE p.scope_key = w.scope_key))

@@ -126,7 +126,7 @@ class RoleReportTest {
           GRANT UPDATE (payload) ON durable.work TO | EXCESS_GRANT    | UPDATE on work (payload)
           GRANT EXECUTE ON FUNCTION durable.lock_holders TO | EXCESS_GRANT | EXECUTE on lock_holders
           GRANT TRUNCATE ON durable.dispatch TO PUBLIC, | EXCESS_GRANT | TRUNCATE on dispatch
-          REVOKE UPDATE (code, ended) ON durable.work FROM | LACKS_GRANT | UPDATE on work (code, ended)
+          REVOKE UPDATE (code, final_state) ON durable.work FROM | LACKS_GRANT | UPDATE on work (code, final_state)
           REVOKE DELETE ON durable.dispatch FROM    | LACKS_GRANT     | DELETE on dispatch
           REVOKE EXECUTE ON FUNCTION durable.scope_key FROM | LACKS_GRANT | EXECUTE on scope_key
           """)

@@ -41,7 +41,7 @@ class StoreStatusTest {
       delimiter = '|',
       textBlock =
           """
-          REVOKE SELECT ON durable.dispatch_queue FROM fence_it_dispatcher              | SELECT on place
+          REVOKE SELECT ON durable.dispatch_queue FROM fence_it_dispatcher              | SELECT on dispatch_queue
           REVOKE UPDATE (idle_until) ON durable.worker FROM fence_it_runtime   | UPDATE on worker
           REVOKE DELETE ON durable.dispatch FROM fence_it_runtime, fence_it_operator | DELETE on dispatch
           REVOKE SELECT ON durable.epoch FROM fence_it_operator                | SELECT on epoch

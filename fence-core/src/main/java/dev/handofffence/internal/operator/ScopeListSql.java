@@ -4,7 +4,7 @@ import static dev.handofffence.generated.Tables.ALL_SCOPES;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.generated.tables.records.EveryScopeRecord;
+import dev.handofffence.generated.tables.records.AllScopesRecord;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -29,7 +29,7 @@ final class ScopeListSql {
   private ScopeListSql() {}
 
   static ScopeView view(Row row) {
-    EveryScopeRecord scope = row.into(new EveryScopeRecord());
+    AllScopesRecord scope = row.into(new AllScopesRecord());
     Optional<Instant> disabled = Optional.ofNullable(scope.getDisabledAt());
     return new ScopeView(
         scope.getScopeId(),

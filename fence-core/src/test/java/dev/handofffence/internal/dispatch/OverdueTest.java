@@ -71,12 +71,14 @@ class OverdueTest {
     store.change("dispatch", work, "lost_lease_count = 99");
 
     lose(work);
-    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost)")).isEqualTo("0 100");
+    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost_lease_count)"))
+        .isEqualTo("0 100");
 
     lose(work);
     lose(work);
     lose(work);
-    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost)")).isEqualTo("3 100");
+    assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost_lease_count)"))
+        .isEqualTo("3 100");
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
   }
 

@@ -31,7 +31,7 @@ final class Published {
     List<Path> jars = new ArrayList<>();
     for (String library : LIBRARIES) {
       Path parent = Files.isDirectory(source.resolve(library)) ? source : source.resolve("modules");
-Path target = parent.resolve(library).resolve("target");
+      Path target = parent.resolve(library).resolve("target");
       jars.addAll(Folders.files(target, file -> isJarIn(target, file)));
     }
     return jars.toArray(Path[]::new);

@@ -88,8 +88,7 @@ class RepositoryTest {
   void moduleThatIsNotPublished_isFound() throws IOException {
     write("test-support", ".pom", "<project/>");
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished)
-        .hasMessageContaining("test-support");
+    assertThatThrownBy(repository::requireOnlyWhatIsPublished).hasMessageContaining("test-support");
   }
 
   private void write(String module, String suffix, String text) throws IOException {

@@ -54,14 +54,14 @@ final class HandWrittenFence implements AutoCloseable {
       SELECT d.lease_expires_at
       FROM (SELECT disabled_at FROM durable.scope
             WHERE scope_key = :scope AND current_setting('durable.handoff') <> '') AS s,
-        LATERAL (SELECT work_id, ended FROM durable.work
+        LATERAL (SELECT work_id, final_state FROM durable.work
             WHERE scope_key = :scope AND work_id = CASE WHEN s.disabled_at IS NULL THEN :work END
             FOR NO KEY UPDATE) AS w,
         LATERAL (SELECT state = 'leased' AND lease_generation = :lease AND lease_owner = :owner
               AND epoch_no::text = current_setting('durable.handoff') AS is_ours,
               cancel_requested_at, lease_expires_at, deadline_at
             FROM durable.dispatch
-            WHERE scope_key = :scope AND work_id = CASE WHEN w.ended IS NULL THEN w.work_id END
+            WHERE scope_key = :scope AND work_id = CASE WHEN w.final_state IS NULL THEN w.work_id END
             FOR KEY SHARE) AS d,
         LATERAL (SELECT state FROM durable.permit
             WHERE scope_key = :scope AND work_id = CASE WHEN d.is_ours THEN :work END
