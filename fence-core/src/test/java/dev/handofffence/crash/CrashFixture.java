@@ -16,7 +16,6 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.queue.Request;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -44,7 +43,7 @@ final class CrashFixture implements AutoCloseable {
   private final WorkerBuilder rescuer;
   private final Map<ProviderSafety, Request> requests = new EnumMap<>(ProviderSafety.class);
   private final List<HeldWorker> held = new ArrayList<>();
-  private final Map<ProviderSafety, WorkId> works = new EnumMap<>(ProviderSafety.class);
+  private final Map<ProviderSafety, UUID> works = new EnumMap<>(ProviderSafety.class);
 
   CrashFixture() {
     Ledger.create(store.database);
@@ -70,10 +69,10 @@ final class CrashFixture implements AutoCloseable {
     send(safety);
   }
 
-  private WorkId send(ProviderSafety safety) {
+  private UUID send(ProviderSafety safety) {
     Request request = Objects.requireNonNull(requests.get(safety));
-    WorkId work = store.enqueue(request);
-    book.enqueued(request.work().commandId(), work.value(), Duration.ZERO, null);
+    UUID work = store.enqueue(request);
+    book.enqueued(request.work().commandId(), work, Duration.ZERO, null);
     return work;
   }
 
@@ -160,7 +159,7 @@ final class CrashFixture implements AutoCloseable {
     return about(Store.SCOPE, work(safety));
   }
 
-  WorkId work(ProviderSafety safety) {
+  UUID work(ProviderSafety safety) {
     return Objects.requireNonNull(works.get(safety), "an accepted Work");
   }
 
@@ -176,7 +175,7 @@ final class CrashFixture implements AutoCloseable {
 
   /** How often the provider was called. */
   int effects(ProviderSafety safety) {
-    return provider.calls(work(safety).value());
+    return provider.calls(work(safety));
   }
 
   /** How many handoffs the application committed. */

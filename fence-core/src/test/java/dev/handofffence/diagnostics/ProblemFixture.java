@@ -30,9 +30,7 @@ import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -62,7 +60,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** What an application, an operator or a deployer does to get each problem. */
 final class ProblemFixture implements AutoCloseable {
 
-  private static final ScopeId SCOPE = ScopeId.of("shop-1");
+  private static final String SCOPE = "shop-1";
   private static final WorkContract<String, String> SEND =
       Store.definition(ProviderSafety.MANUAL_RESOLUTION);
 
@@ -94,7 +92,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem acceptanceInADisabledScope() {
     accept();
-    operator().disableScope(SCOPE.value(), TICKET);
+    operator().disableScope(SCOPE, TICKET);
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c-2", "a note")));
   }
 
@@ -118,7 +116,7 @@ final class ProblemFixture implements AutoCloseable {
 
   /** After nine others could not either. */
   Problem suspendedByACodecThatThrows() {
-    WorkId work = accept();
+    UUID work = accept();
     change("dispatch", "decode_failure_count = 9");
     PayloadCodec<String> unable =
         PayloadCodecs.upgraded(
@@ -133,7 +131,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem suspendedByAnExecutorThatThrows() {
-    WorkId work = accept();
+    UUID work = accept();
     pump(
         attempt -> {
           throw new IllegalStateException("the answer was lost");
@@ -142,13 +140,13 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem cancellationOfCanceledWork() {
-    WorkId work = accept();
+    UUID work = accept();
     assertDone(operator().cancel(about(SCOPE, work), TICKET));
     return refused(operator().cancel(about(SCOPE, work), TICKET));
   }
 
   Problem disablingOfAnUnknownScope() {
-    return thrownBy(() -> operator().disableScope(SCOPE.value(), TICKET));
+    return thrownBy(() -> operator().disableScope(SCOPE, TICKET));
   }
 
   Problem cancellationOfAnEarlierRevision() {
@@ -156,7 +154,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem cancellationOfLockedWork() throws SQLException {
-    WorkId work = accept();
+    UUID work = accept();
     try (Connection rival = database.superuser().getConnection();
         var statement = rival.createStatement()) {
       rival.setAutoCommit(false);
@@ -333,15 +331,15 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
-  private Problem suspensionOf(WorkId work) {
+  private Problem suspensionOf(UUID work) {
     return view(work).suspendReason().map(SuspendReason::problem).orElseThrow();
   }
 
-  private WorkId accept() {
-    return new WorkId(queue().enqueueAndCommit(SEND.request("c", "a note")).workId());
+  private UUID accept() {
+    return queue().enqueueAndCommit(SEND.request("c", "a note")).workId();
   }
 
-  private WorkView view(WorkId work) {
+  private WorkView view(UUID work) {
     return operator().list(about(SCOPE, work), 1).get(0);
   }
 
@@ -366,7 +364,7 @@ final class ProblemFixture implements AutoCloseable {
         .storeId(store.storeId())
         .epoch(store.epoch())
         .build()
-        .scope(SCOPE.value());
+        .scope(SCOPE);
   }
 
   private WorkerBuilder worker(WorkExecutor<?, ?> executor) {

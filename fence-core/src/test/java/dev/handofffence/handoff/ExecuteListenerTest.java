@@ -66,7 +66,7 @@ class ExecuteListenerTest extends HandoffFixture {
             callback -> assertThat(callback).contains("app.ledger"),
             exit -> assertThat(exit).contains("RELEASE SAVEPOINT durable_op"));
     assertThat(backends).containsOnly(caller.backend());
-    assertThat(binds).contains(work.claim().workId().value());
+    assertThat(binds).contains(work.claim().workId());
     assertThat(data).containsOnly("t-1");
     assertThat(application.isRecorded("seen")).isTrue();
   }

@@ -14,10 +14,8 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.TransactionId;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -128,8 +126,7 @@ class TransactionOutcomesTest {
 
   /** Returns the id of a transaction that no handoff has named. */
   static TransactionId unknownTransaction(StoreIdentity store, long value) {
-    return new TransactionId(
-        store, value, ScopeId.of("tenant-a"), new WorkId(UUID.randomUUID()), 1, 1);
+    return new TransactionId(store, value, "tenant-a", UUID.randomUUID(), 1, 1);
   }
 
   private static void assertProblem(StoreIdentity store, Problem problem) {

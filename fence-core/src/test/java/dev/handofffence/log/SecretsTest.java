@@ -18,14 +18,11 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.CommandId;
-import dev.handofffence.internal.store.IdempotencyKey;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.AuditInfo;
@@ -58,7 +55,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 class SecretsTest {
 
   private static final String MARKER = "hush";
-  private static final ScopeId SCOPE = ScopeId.of("hush-tenant");
+  private static final String SCOPE = "hush-tenant";
   private static final WorkContract<String, String> SEND = definition(PayloadCodecs.text());
 
   private final DurableDatabase database = DurableDatabase.create();
@@ -165,7 +162,7 @@ class SecretsTest {
     WorkOperator operator = WorkOperator.of(database.operator());
     AuditInfo decision =
         AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
-    WorkFilter only = WorkFilter.byKey("hush-key").withScope(SCOPE.value());
+    WorkFilter only = WorkFilter.byKey("hush-key").withScope(SCOPE);
     assertDone(operator.cancel(only, decision));
     WorkDetails details = operator.details(operator.list(only, 1).get(0));
     values.addAll(
@@ -178,8 +175,8 @@ class SecretsTest {
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
             SCOPE,
-            CommandId.of("hush"),
-            IdempotencyKey.of("hush"),
+            "hush",
+            "hush",
             details,
             details.work(),
             details.permits(),
@@ -196,9 +193,9 @@ class SecretsTest {
   @Test
   void refusedValues_areNotRepeated() {
     String long201 = MARKER + "x".repeat(200);
-    assertSilent(() -> ScopeId.of(long201));
-    assertSilent(() -> CommandId.of("hush hush"));
-    assertSilent(() -> IdempotencyKey.of("hush/hush"));
+    assertSilent(() -> WorkFilter.all().withScope(long201));
+    assertSilent(() -> AuditInfo.reason("test").commandId("hush hush"));
+    assertSilent(() -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush/hush", "x"));
     assertSilent(() -> AuditInfo.reason("hush").actor(long201));
     assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertSilent(() -> WorkFilter.byKey("hush/hush"));
@@ -237,12 +234,12 @@ class SecretsTest {
         .run(RunLimits.of(1));
   }
 
-  private WorkId accept(WorkContract<String, String> contract) {
-    return new WorkId(queue().enqueueAndCommit(request(contract)).workId());
+  private UUID accept(WorkContract<String, String> contract) {
+    return queue().enqueueAndCommit(request(contract)).workId();
   }
 
   private WorkQueue queue() {
-    return WorkQueue.of(database.runtime()).scope(SCOPE.value());
+    return WorkQueue.of(database.runtime()).scope(SCOPE);
   }
 
   private static WorkRequest<String, String> request(WorkContract<String, String> contract) {

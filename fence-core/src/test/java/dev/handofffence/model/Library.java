@@ -22,10 +22,8 @@ import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.model.Tables.Dispatch;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
@@ -44,7 +42,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 final class Library implements AutoCloseable {
 
   /** A Work, alone in its scope. */
-  record Subject(ScopeId scope, WorkId id) {
+  record Subject(String scope, UUID id) {
 
     long scopeKey() {
       return ScopeKey.of(scope);
@@ -86,18 +84,18 @@ final class Library implements AutoCloseable {
   }
 
   Subject accept() {
-    ScopeId scope = newScope();
+    String scope = newScope();
     return new Subject(
         scope, store.enqueue(scope, definition, request -> request.deadline(FAR_AWAY)));
   }
 
-  private ScopeId newScope() {
-    return ScopeId.of("history-" + scopes++);
+  private String newScope() {
+    return "history-" + scopes++;
   }
 
   /** Returns a Work with the same rows in another scope. */
   Subject copy(Subject original) {
-    Subject copy = new Subject(newScope(), new WorkId(UUID.randomUUID()));
+    Subject copy = new Subject(newScope(), UUID.randomUUID());
     String sql = "";
     for (String table : List.of("scope", "work", "dispatch", "permit")) {
       sql +=
@@ -105,7 +103,7 @@ final class Library implements AutoCloseable {
           INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
               '{"scope_id": "%2$s", "scope_key": %3$d, "work_id": "%4$s"}') AS copy WHERE o.scope_key = %5$d;
           """
-              .formatted(table, copy.scope.value(), copy.scopeKey(), copy.id, original.scopeKey());
+              .formatted(table, copy.scope, copy.scopeKey(), copy.id, original.scopeKey());
     }
     store.database.unchecked(sql);
     return copy;
@@ -159,7 +157,7 @@ final class Library implements AutoCloseable {
         return answer(released, Long.toString(released.changed()));
       }
       case DISABLE_SCOPE -> {
-        return Long.toString(operator.disableScope(work.scope.value(), TICKET));
+        return Long.toString(operator.disableScope(work.scope, TICKET));
       }
       case ROTATE_EPOCH -> {
         store.change("dispatch", work.id, "epoch_no = epoch_no - 1");
@@ -245,7 +243,7 @@ final class Library implements AutoCloseable {
   }
 
   private static WorkFilter ofScope(Subject work) {
-    return WorkFilter.all().withScope(work.scope.value());
+    return WorkFilter.all().withScope(work.scope);
   }
 
   private static String answer(CommandResult decided, String done) {

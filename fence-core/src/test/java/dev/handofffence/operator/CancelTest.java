@@ -22,8 +22,6 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.operator.Cancellation;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.OperatorFixture.At;
@@ -49,7 +47,7 @@ class CancelTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -73,7 +71,7 @@ class CancelTest {
   })
   void cancel_endsWhatCannotHaveHadAnEffectAndRequestsTheRest(
       At at, ProviderSafety safety, String state, String history) {
-    WorkId work = scene.workAt(at, scope, safety);
+    UUID work = scene.workAt(at, scope, safety);
     boolean isCanceled = state.equals("canceled");
     long revision = scene.revision(scope, work);
 
@@ -94,7 +92,7 @@ class CancelTest {
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
   void cancel_leavesWhatHasEnded(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     String before = scene.store.everythingOf(work);
 
     assertRefused(scene.cancel(scope, work), Problem.WORK_TERMINAL);
@@ -104,7 +102,7 @@ class CancelTest {
 
   @Test
   void leasedWork_endsAsCanceledWhenNothingWasSent() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim claim = scene.lease(scope, work);
     assertDone(scene.cancel(scope, work));
 
@@ -115,10 +113,10 @@ class CancelTest {
 
   @Test
   void unknownWorkAndScope_areTold() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
     assertThat(scene.cancel(Store.newScope(), work)).hasToString("0 changed");
-    assertThat(scene.cancel(scope, new WorkId(UUID.randomUUID()))).hasToString("0 changed");
+    assertThat(scene.cancel(scope, UUID.randomUUID())).hasToString("0 changed");
     assertThat(cancellation().cancel(Store.newScope(), work)).hasToString("0 changed");
     assertThat(scene.store.state(work)).isEqualTo("ready");
   }
@@ -145,7 +143,7 @@ class CancelTest {
               fired.await(300, TimeUnit.SECONDS);
               return WorkExit.retryBeforeEffect("canceled");
             });
-    WorkId work = scene.store.write(scope, definition);
+    UUID work = scene.store.write(scope, definition);
     CompletableFuture<?> pass = Background.run(() -> worker.run(RunLimits.of(1)));
     running.await();
 
@@ -183,7 +181,7 @@ class CancelTest {
 
   @Test
   void callersTransaction_decidesAboutTheCancellation() throws SQLException {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       application.execute("SELECT set_config('durable.scopes', '{7}', true)");
       assertDone(cancellation().cancel(application.connection(), scope, work));
@@ -201,11 +199,11 @@ class CancelTest {
 
   @Test
   void callersJooqTransaction_decidesAboutTheCancellation() throws SQLException {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       DSLContext transaction = DSL.using(application.connection(), SQLDialect.POSTGRES);
 
-      WorkQueue queue = scene.store.queue().scope(scope.value()).in(transaction.configuration());
+      WorkQueue queue = scene.store.queue().scope(scope).in(transaction.configuration());
       var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
 
       assertThat(queue.cancel(contract, work.toString()).orElseThrow().state())
@@ -219,7 +217,7 @@ class CancelTest {
 
   @Test
   void readOnlyTransaction_isRefusedAndUsable() throws SQLException {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       application.execute("SET TRANSACTION READ ONLY");
 
@@ -233,7 +231,7 @@ class CancelTest {
 
   @Test
   void refusal_leavesTheCallersTransactionUsableAndUnlocked() throws SQLException {
-    WorkId work = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
 
@@ -252,7 +250,7 @@ class CancelTest {
 
   @Test
   void workThatStaysLocked_isRefusedAndTheTransactionUsable() throws SQLException {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession holder = CallerSession.open(scene.store.database);
         CallerSession application = CallerSession.open(scene.store.database)) {
       holder.execute(OperatorFixture.show(scope));
@@ -271,7 +269,7 @@ class CancelTest {
 
   @Test
   void unusableTransaction_isRefused() throws SQLException {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (Connection autocommit = scene.store.database.runtime().getConnection()) {
       assertThatThrownBy(() -> cancellation().cancel(autocommit, scope, work))
           .isInstanceOf(FenceException.class)

@@ -19,9 +19,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.Cancellation;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -41,7 +39,7 @@ class CommandIdentityTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -55,7 +53,7 @@ class CommandIdentityTest {
 
   @Test
   void commandOnAnotherIsolationLevel_isRefused() throws SQLException {
-    WorkId work = scene.workAt(At.READY, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.READY, scope, ProviderSafety.IDEMPOTENT);
 
     try (HikariDataSource repeatable = new HikariDataSource()) {
       repeatable.setDataSource(scene.store.database.operator());
@@ -72,8 +70,7 @@ class CommandIdentityTest {
 
   @Test
   void repeatedCommand_isAnsweredWithTheFirstOutcome() {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     AuditInfo decision = TICKET.commandId("INC-1");
     assertDone(scene.operator().resolve(about(scope, work), Evidence.notApplied(), decision));
     String before = scene.store.everythingOf(work);
@@ -86,8 +83,7 @@ class CommandIdentityTest {
   /** As when two workers ask the provider at a time. */
   @Test
   void repeatedAnswerOfAReconciler_isNotRefused() {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     var contract =
         OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
     AmbiguousWork asked = scene.ask(scope, work);
@@ -109,7 +105,7 @@ class CommandIdentityTest {
   @ParameterizedTest
   @MethodSource("otherContents")
   void sameIdWithOtherContent_isAConflict(AuditInfo other) {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     assertDone(scene.operator().cancel(about(scope, work), TICKET.commandId("INC-2")));
     String before = scene.store.everythingOf(work);
 
@@ -122,8 +118,7 @@ class CommandIdentityTest {
 
   @Test
   void sameIdForAnotherKindOrEvidence_isAConflict() {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkFilter only = about(scope, work);
     AuditInfo decision = TICKET.commandId("INC-3");
     WorkOperator operator = scene.operator();
@@ -143,8 +138,8 @@ class CommandIdentityTest {
   void sameIdInAnotherScope_isAnotherCommand() {
     AuditInfo decision = TICKET.commandId("INC-4");
 
-    for (ScopeId each : List.of(scope, Store.newScope())) {
-      WorkId work = scene.ready(each, ProviderSafety.PROVIDER_KEYED);
+    for (String each : List.of(scope, Store.newScope())) {
+      UUID work = scene.ready(each, ProviderSafety.PROVIDER_KEYED);
       assertDone(scene.operator().cancel(about(each, work), decision));
       assertThat(scene.store.state(work)).isEqualTo("canceled");
     }
@@ -152,7 +147,7 @@ class CommandIdentityTest {
 
   @Test
   void staleRevision_isRefused() {
-    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     WorkFilter stale = about(scope, work).withRevision(scene.revision(scope, work));
     assertDone(scene.resolve(scope, work, Evidence.notApplied()));
     String before = scene.store.everythingOf(work);
@@ -164,7 +159,7 @@ class CommandIdentityTest {
 
   @Test
   void refusedCommand_mayBeRepeatedWithItsId() {
-    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     AuditInfo decision = TICKET.commandId("INC-5");
     assertRefused(
         scene.operator().resolve(about(scope, work), Evidence.applied(null), decision),
@@ -177,7 +172,7 @@ class CommandIdentityTest {
 
   @Test
   void concurrentRepetition_waitsAndIsAnsweredAsOne() throws Exception {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = TICKET.commandId("INC-6");
     List<CompletableFuture<CommandResult>> racers = new ArrayList<>();
     try (CallerSession holder = CallerSession.open(scene.store.database)) {
@@ -199,8 +194,8 @@ class CommandIdentityTest {
 
   @Test
   void sameIdForTwoWorksAtOnce_isOneDecisionAboutBoth() throws Exception {
-    WorkId one = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId two = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID one = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID two = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = TICKET.commandId("INC-7");
     try (CallerSession holder = CallerSession.open(scene.store.database)) {
       holder.execute(OperatorFixture.show(scope));
@@ -219,7 +214,7 @@ class CommandIdentityTest {
 
   @Test
   void otherStoreOrEpoch_isRefused() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     StoreIdentity store = scene.store.identity();
 
     assertThat(refusalOf(StoreIdentity.of(UUID.randomUUID(), store.epoch()), work))
@@ -229,7 +224,7 @@ class CommandIdentityTest {
     assertThat(scene.store.state(work)).isEqualTo("ready");
   }
 
-  private Problem refusalOf(StoreIdentity identity, WorkId work) {
+  private Problem refusalOf(StoreIdentity identity, UUID work) {
     Cancellation application = new Cancellation(identity, scene.store.database.runtime());
     return catchThrowableOfType(FenceException.class, () -> application.cancel(scope, work))
         .problem();

@@ -9,11 +9,10 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,7 +23,7 @@ class DecisionRacesTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -39,7 +38,7 @@ class DecisionRacesTest {
   /** Otherwise the Work would be canceled, and there would be an effect. */
   @Test
   void workThatIsTakenMeanwhile_isNotCanceled() throws Exception {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
     CommandResult decided =
         whileItWaitsFor(
@@ -62,7 +61,7 @@ class DecisionRacesTest {
   /** Otherwise it would run in a scope that is disabled. */
   @Test
   void workOfAScopeThatIsDisabledMeanwhile_isNotRetried() throws Exception {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult decided =
         whileItWaitsFor(
@@ -78,7 +77,7 @@ class DecisionRacesTest {
   /** Otherwise an old answer of a provider would decide about an attempt made since. */
   @Test
   void workThatChangedMeanwhile_isLeftAlone() throws Exception {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult decided =
         whileItWaitsFor(

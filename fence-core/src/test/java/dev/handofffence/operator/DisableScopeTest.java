@@ -26,15 +26,14 @@ import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.operator.ScopeDisabler;
 import dev.handofffence.internal.operator.WhoAndWhy;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +55,7 @@ class DisableScopeTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -79,10 +78,10 @@ class DisableScopeTest {
     "CANCELED, 0, canceled, null",
   })
   void disable_suspendsWhatIsReadyOrLeased(At at, long suspended, String state, String permits) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     long revision = scene.revision(scope, work);
 
-    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isEqualTo(suspended);
+    assertThat(scene.operator().disableScope(scope, BANKRUPT)).isEqualTo(suspended);
 
     assertThat(scene.store.state(work)).isEqualTo(state);
     assertThat(scene.store.permits(work)).isEqualTo(permits);
@@ -93,16 +92,16 @@ class DisableScopeTest {
     assertThat(
             scene.store.database.queryValue(
                 "SELECT disabled_by || ' ' || disable_reason FROM durable.scope WHERE scope_id = '"
-                    + scope.value()
+                    + scope
                     + "'"))
         .isEqualTo("olga bankrupt");
   }
 
   @Test
   void disabledScope_acceptsAndRunsNothing() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    scene.operator().disableScope(scope.value(), BANKRUPT);
+    scene.operator().disableScope(scope, BANKRUPT);
 
     assertThatThrownBy(
             () ->
@@ -118,9 +117,9 @@ class DisableScopeTest {
 
   @Test
   void lateReport_isKeptBesideTheWork() {
-    WorkId work = scene.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Claim claim = scene.lease(scope, work);
-    scene.operator().disableScope(scope.value(), BANKRUPT);
+    scene.operator().disableScope(scope, BANKRUPT);
 
     assertThat(scene.end(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
@@ -131,9 +130,9 @@ class DisableScopeTest {
 
   @Test
   void workOfADisabledScope_isStillResolvedAndCanceled() {
-    WorkId sent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkId unsent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    scene.operator().disableScope(scope.value(), BANKRUPT);
+    UUID sent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID unsent = scene.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    scene.operator().disableScope(scope, BANKRUPT);
 
     assertDone(scene.reconcile(scene.ask(scope, sent), CONTRACT, Evidence.applied(null)));
     assertDone(scene.reconcile(scene.ask(scope, unsent), CONTRACT, Evidence.notApplied()));
@@ -149,23 +148,22 @@ class DisableScopeTest {
     scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = BANKRUPT.commandId("left");
 
-    assertThat(scene.operator().disableScope(scope.value(), decision)).isEqualTo(1);
-    assertThat(scene.operator().disableScope(scope.value(), decision)).isEqualTo(1);
+    assertThat(scene.operator().disableScope(scope, decision)).isEqualTo(1);
+    assertThat(scene.operator().disableScope(scope, decision)).isEqualTo(1);
     assertThat(
             catchThrowableOfType(
                     FenceException.class,
-                    () -> scene.operator().disableScope(scope.value(), TICKET.commandId("left")))
+                    () -> scene.operator().disableScope(scope, TICKET.commandId("left")))
                 .problem())
         .isEqualTo(Problem.IDEMPOTENCY_CONFLICT);
-    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isZero();
+    assertThat(scene.operator().disableScope(scope, BANKRUPT)).isZero();
   }
 
   @Test
   void unknownScope_isTold() {
     assertThat(
             catchThrowableOfType(
-                    FenceException.class,
-                    () -> scene.operator().disableScope(scope.value(), BANKRUPT))
+                    FenceException.class, () -> scene.operator().disableScope(scope, BANKRUPT))
                 .problem())
         .isEqualTo(Problem.SCOPE_NOT_FOUND);
   }
@@ -173,7 +171,7 @@ class DisableScopeTest {
   @Test
   void openHandoff_isWaitedForAndThenNamed() throws Exception {
     PermittedWork permitted = PermittedWork.create(scene.store.database);
-    ScopeId busy = permitted.claim().scope();
+    String busy = permitted.claim().scope();
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
 
@@ -191,7 +189,7 @@ class DisableScopeTest {
       assertThat(permitted.read(PermittedWork.Row.DISPATCH, "state")).isEqualTo("leased");
 
       CompletableFuture<Long> disable =
-          Background.supply(() -> scene.operator().disableScope(busy.value(), BANKRUPT));
+          Background.supply(() -> scene.operator().disableScope(busy, BANKRUPT));
       Waits.untilBlockedBy(scene.store.database, backend(application));
       application.commit();
       assertThat(disable.get(300, TimeUnit.SECONDS)).isEqualTo(1);
@@ -210,7 +208,7 @@ class DisableScopeTest {
         .in(scope)
         .write(10_000);
 
-    assertThat(scene.operator().disableScope(scope.value(), BANKRUPT)).isEqualTo(10_000);
+    assertThat(scene.operator().disableScope(scope, BANKRUPT)).isEqualTo(10_000);
 
     assertThat(count("dispatch WHERE reason = 'scope_disabled'")).isEqualTo("10000");
     assertThat(count("work_event WHERE event = 'disable_scope'")).isEqualTo("10000");
@@ -219,7 +217,7 @@ class DisableScopeTest {
   @Test
   void tenantUnderConstantHandoffs_isDisabled() throws Exception {
     PermittedWork first = PermittedWork.create(scene.store.database);
-    ScopeId busy = first.claim().scope();
+    String busy = first.claim().scope();
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger handoffs = new AtomicInteger();
     CountDownLatch underWay = new CountDownLatch(8);
@@ -230,7 +228,7 @@ class DisableScopeTest {
     }
     try {
       assertThat(underWay.await(300, TimeUnit.SECONDS)).isTrue();
-      assertThat(scene.operator().disableScope(busy.value(), BANKRUPT)).isEqualTo(9);
+      assertThat(scene.operator().disableScope(busy, BANKRUPT)).isEqualTo(9);
     } finally {
       stop.set(true);
     }

@@ -20,13 +20,12 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class EpochReleaseTest {
 
   private final OperatorFixture scene = new OperatorFixture();
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @AfterEach
   void close() {
@@ -46,7 +45,7 @@ class EpochReleaseTest {
 
   @Test
   void workOfTheOldEpoch_countsAsSuspendedAndRunsAfterItsRelease() {
-    WorkId work = scene.ready(scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.ready(scope, ProviderSafety.MANUAL_RESOLUTION);
     String before = scene.store.everythingOf(work);
     scene.store.rotateEpoch();
     assertThat(scene.store.state(work)).isEqualTo("suspended/epoch_changed");
@@ -62,7 +61,7 @@ class EpochReleaseTest {
 
   @Test
   void workThatIsDueLater_isNotHurriedByARelease() {
-    WorkId work = scene.workAt(At.READY_IN_DOUBT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.READY_IN_DOUBT, scope, ProviderSafety.IDEMPOTENT);
     String due = scene.store.dispatch(work, "due_at");
     scene.store.rotateEpoch();
 
@@ -80,14 +79,14 @@ class EpochReleaseTest {
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
   void workOfARestoredStore_isRepeatedOnlyWhereThatIsSafe(ProviderSafety safety, String state) {
-    WorkId one = scene.ready(scope, safety);
-    WorkId two = scene.ready(scope, safety);
+    UUID one = scene.ready(scope, safety);
+    UUID two = scene.ready(scope, safety);
     scene.store.rotateEpoch();
 
     assertDone(scene.release(scope, one));
     assertDone(release(true));
 
-    for (WorkId work : List.of(one, two)) {
+    for (UUID work : List.of(one, two)) {
       assertThat(scene.store.state(work)).isEqualTo(state);
       assertThat(scene.store.dispatch(work, "ambiguous")).isEqualTo("t");
       assertThat(scene.store.dispatch(work, "reconcile_at IS NOT NULL"))
@@ -97,7 +96,7 @@ class EpochReleaseTest {
 
   @Test
   void cancellationAfterARestore_doesNotSayThatNothingWasSent() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     scene.store.rotateEpoch();
 
     assertDone(scene.cancel(scope, work));
@@ -108,7 +107,7 @@ class EpochReleaseTest {
 
   @Test
   void effectWhosePermitWasLost_isKeptByEvidence() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     scene.store.rotateEpoch();
 
     assertDone(scene.resolve(scope, work, Evidence.applied(null)));
@@ -121,8 +120,8 @@ class EpochReleaseTest {
   /** What was restored may have run again since the backup, and succeeded. */
   @Test
   void workThatEndedBeforeTheRotation_runsAgainOnlyWhereThatIsSafe() {
-    WorkId safe = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    WorkId strict = scene.workAt(At.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID safe = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID strict = scene.workAt(At.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.rotateEpoch();
 
     assertDone(scene.retry(scope, safe));
@@ -135,7 +134,7 @@ class EpochReleaseTest {
   /** The old server's clock was ahead: the end has a later time than the rotation. */
   @Test
   void clockOfTheRestoredServer_doesNotDecideWhatIsSafe() {
-    WorkId strict = scene.workAt(At.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID strict = scene.workAt(At.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
     scene.store.change("work", strict, "finished_at = clock_timestamp() + interval '8 hours'");
     scene.store.rotateEpoch();
 
@@ -148,7 +147,7 @@ class EpochReleaseTest {
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "MANUAL_RESOLUTION"})
   void leasedWork_isTakenOverAsItIs(ProviderSafety safety) {
-    WorkId work = scene.workAt(At.LEASED, scope, safety);
+    UUID work = scene.workAt(At.LEASED, scope, safety);
     scene.store.rotateEpoch();
 
     assertDone(release(false));
@@ -163,7 +162,7 @@ class EpochReleaseTest {
 
   @Test
   void claimOfTheOldEpoch_isLostForGood() throws Exception {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim old = scene.lease(scope, work);
     Leases before = new Leases(scene.store.identity(), old.leaseOwner());
     scene.store.rotateEpoch();
@@ -183,8 +182,7 @@ class EpochReleaseTest {
 
   @Test
   void suspendedWork_keepsItsReasonAndBelongsToTheNewEpoch() {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.rotateEpoch();
     assertThat(scene.store.state(work)).isEqualTo("suspended/reconciliation_required");
 
@@ -198,7 +196,7 @@ class EpochReleaseTest {
 
   @Test
   void workThatEndsWhileItsLockIsWaitedFor_isLeftAsItIs() throws Exception {
-    WorkId work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
     scene.store.rotateEpoch();
     try (Connection rival = scene.store.database.superuser().getConnection();
         var statement = rival.createStatement()) {
@@ -221,7 +219,7 @@ class EpochReleaseTest {
             scene.store.database, OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SOON))
         .in(scope)
         .write(1_100);
-    WorkId other = scene.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);
+    UUID other = scene.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);
     scene.store.rotateEpoch();
     AuditInfo first = TICKET.commandId("restored");
     List<Long> batches = new ArrayList<>();
@@ -238,8 +236,7 @@ class EpochReleaseTest {
 
     assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
     assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
-    WorkId work =
-        new WorkId(scene.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId());
+    UUID work = scene.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId();
     assertRefused(
         scene.operator().release(about(scope, work), false, first), Problem.IDEMPOTENCY_CONFLICT);
 
@@ -252,9 +249,9 @@ class EpochReleaseTest {
 
   @Test
   void disabledScope_releasesNothing() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     scene.store.rotateEpoch();
-    scene.operator().disableScope(scope.value(), TICKET);
+    scene.operator().disableScope(scope, TICKET);
 
     assertRefused(scene.release(scope, work), Problem.SCOPE_DISABLED);
     assertThat(release(true).changed()).isZero();
@@ -266,6 +263,6 @@ class EpochReleaseTest {
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().withScope(scope.value());
+    return WorkFilter.all().withScope(scope);
   }
 }

@@ -6,10 +6,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -23,7 +22,7 @@ class HistoryTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -47,7 +46,7 @@ class HistoryTest {
     "CANCELED,               accepted cancel:canceled canceled:cancel"
   })
   void everyChange_isToldOnce(At at, String history) {
-    WorkId work = scene.workAt(at, scope, KEYED);
+    UUID work = scene.workAt(at, scope, KEYED);
 
     assertThat(scene.store.history(work)).isEqualTo(history);
     assertThat(events(work)).containsExactly(history.replaceAll(":\\w+", "").split(" "));
@@ -55,7 +54,7 @@ class HistoryTest {
 
   @Test
   void entries_haveTheGenerationOfTheirClaim() {
-    WorkId work = scene.workAt(At.READY_IN_DOUBT, scope, KEYED);
+    UUID work = scene.workAt(At.READY_IN_DOUBT, scope, KEYED);
     scene.takeTo(At.SUCCEEDED, scope, work);
 
     assertThat(scene.find(scope, work).orElseThrow().history())
@@ -65,7 +64,7 @@ class HistoryTest {
 
   @Test
   void lateReport_isToldBesideTheSuccess() {
-    WorkId work = scene.ready(scope, KEYED);
+    UUID work = scene.ready(scope, KEYED);
     Claim claim = scene.lease(scope, work);
     scene.end(claim, Exit.SUCCEEDED);
 
@@ -77,7 +76,7 @@ class HistoryTest {
 
   @Test
   void longHistory_hasItsLastHundredEntries() {
-    WorkId work = scene.workAt(At.LEASED_IN_DOUBT, scope, KEYED);
+    UUID work = scene.workAt(At.LEASED_IN_DOUBT, scope, KEYED);
     scene.store.database.unchecked(
         """
         INSERT INTO durable.work_event (recorded_at, scope_key, lease_generation, work_id, event)
@@ -92,7 +91,7 @@ class HistoryTest {
         .endsWith("quarantined");
   }
 
-  private List<String> events(WorkId work) {
+  private List<String> events(UUID work) {
     return scene.find(scope, work).orElseThrow().history().stream()
         .map(WorkHistoryEntry::event)
         .toList();

@@ -20,9 +20,7 @@ import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.ReconciliationWriter;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.operator.Reconciliations.Due;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -61,7 +59,7 @@ public final class OperatorFixture implements AutoCloseable {
   }
 
   /** Returns SQL that shows the rows of a scope until the end of the transaction. */
-  public static String show(ScopeId scope) {
+  public static String show(String scope) {
     return "SELECT set_config('durable.scopes', '{" + ScopeKey.of(scope) + "}', true)";
   }
 
@@ -69,33 +67,33 @@ public final class OperatorFixture implements AutoCloseable {
     return store.operator();
   }
 
-  public Optional<WorkDetails> find(ScopeId scope, WorkId work) {
+  public Optional<WorkDetails> find(String scope, UUID work) {
     return operator().list(about(scope, work), 1).stream().findAny().map(operator()::details);
   }
 
-  public long revision(ScopeId scope, WorkId work) {
+  public long revision(String scope, UUID work) {
     return find(scope, work).orElseThrow().work().revision();
   }
 
-  public CommandResult cancel(ScopeId scope, WorkId work) {
+  public CommandResult cancel(String scope, UUID work) {
     return operator().cancel(about(scope, work), TICKET);
   }
 
-  public CommandResult retry(ScopeId scope, WorkId work) {
+  public CommandResult retry(String scope, UUID work) {
     return operator().retry(about(scope, work), TICKET);
   }
 
   /** Releases it as Work of a store that was restored. */
-  public CommandResult release(ScopeId scope, WorkId work) {
+  public CommandResult release(String scope, UUID work) {
     return operator().release(about(scope, work), true, TICKET);
   }
 
-  public CommandResult resolve(ScopeId scope, WorkId work, Evidence<?> evidence) {
+  public CommandResult resolve(String scope, UUID work, Evidence<?> evidence) {
     return operator().resolve(about(scope, work), evidence, TICKET);
   }
 
   /** Takes a Work that has not ended as one to ask a provider about, in whatever state it is. */
-  public AmbiguousWork ask(ScopeId scope, WorkId work) {
+  public AmbiguousWork ask(String scope, UUID work) {
     String askAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
     store.change("dispatch", work, "reconcile_at = '-infinity'");
     try (Connection runtime = store.database.runtime().getConnection()) {
@@ -117,17 +115,17 @@ public final class OperatorFixture implements AutoCloseable {
   }
 
   /** Writes a ready Work whose second attempt does not come by itself. */
-  public WorkId ready(ScopeId scope, ProviderSafety safety) {
+  public UUID ready(String scope, ProviderSafety safety) {
     return store.write(scope, definition(safety, Store.MUCH_LATER));
   }
 
   /** Writes a Work and takes it there. */
-  public WorkId workAt(At at, ScopeId scope, ProviderSafety safety) {
+  public UUID workAt(At at, String scope, ProviderSafety safety) {
     return takeTo(at, scope, ready(scope, safety));
   }
 
   /** Takes a ready Work there, by the steps of a worker. */
-  public WorkId takeTo(At at, ScopeId scope, WorkId work) {
+  public UUID takeTo(At at, String scope, UUID work) {
     switch (at) {
       case READY -> {}
       case LEASED -> lease(scope, work);
@@ -147,7 +145,7 @@ public final class OperatorFixture implements AutoCloseable {
     return work;
   }
 
-  public Claim lease(ScopeId scope, WorkId work) {
+  public Claim lease(String scope, UUID work) {
     return store.lease(scope, work, worker);
   }
 
@@ -165,7 +163,7 @@ public final class OperatorFixture implements AutoCloseable {
   }
 
   /** Settles a lease that has ended, as any worker would. */
-  public void settleLost(WorkId work) {
+  public void settleLost(UUID work) {
     try (Connection connection = store.database.runtime().getConnection()) {
       LostLease lease =
           new LostLease(

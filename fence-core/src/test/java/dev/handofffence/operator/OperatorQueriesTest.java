@@ -13,8 +13,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class OperatorQueriesTest {
 
   private final OperatorFixture scene = new OperatorFixture();
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @AfterEach
   void close() {
@@ -38,7 +36,7 @@ class OperatorQueriesTest {
 
   @Test
   void works_areListedInPagesWithoutGapsOrRepetitions() {
-    List<WorkId> accepted = new ArrayList<>();
+    List<UUID> accepted = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
       accepted.add(0, scene.ready(scope, ProviderSafety.PROVIDER_KEYED));
       scene.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
@@ -53,11 +51,11 @@ class OperatorQueriesTest {
 
   @Test
   void works_areFilteredByStateReasonAndContract() {
-    WorkId ready = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId leased = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    WorkId contract = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    WorkId done = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
+    UUID ready = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID leased = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID contract = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID done = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = ofScope();
 
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, contract, done);
@@ -73,16 +71,16 @@ class OperatorQueriesTest {
 
   @Test
   void workOfAnOlderEpoch_isListedAsSuspended() {
-    WorkId leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
+    UUID leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
     scene.store.rotateEpoch();
     WorkFilter suspended = ofScope().withState(WorkState.SUSPENDED);
     assertThat(ids(suspended)).containsExactly(leased);
 
     scene.store.rotateEpoch();
-    WorkId ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
-    WorkId manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     scene.store.rotateEpoch();
-    WorkId fresh = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID fresh = scene.ready(scope, ProviderSafety.IDEMPOTENT);
 
     assertThat(ids(suspended)).containsExactlyInAnyOrder(leased, ready, manual);
     assertThat(ids(suspended.withCode("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
@@ -94,7 +92,7 @@ class OperatorQueriesTest {
   @Test
   void rareMatch_endsThePageAtABoundAndGoesOn() {
     scene.workAt(At.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
-    WorkId first = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
+    UUID first = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> definition =
         OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER);
     WorkRows.of(scene.store.database, definition).in(scope).write(2_500);
@@ -105,7 +103,7 @@ class OperatorQueriesTest {
     WorkFilter canceled = WorkFilter.byState(WorkState.CANCELED);
 
     assertThat(ids(canceled)).isEmpty();
-    assertThat(ids(canceled.withScope(scope.value()))).containsExactly(first);
+    assertThat(ids(canceled.withScope(scope))).containsExactly(first);
     assertDone(scene.operator().retry(canceled, TICKET));
 
     assertThat(scene.store.state(first)).isEqualTo("ready");
@@ -113,7 +111,7 @@ class OperatorQueriesTest {
 
   @Test
   void work_isFoundWithItsPermitsAndHistory() {
-    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     WorkDetails details = scene.find(scope, work).orElseThrow();
 
@@ -136,7 +134,7 @@ class OperatorQueriesTest {
     WorkRows.of(
             scene.store.database,
             OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
-        .in("'tenant-' || (1000 + n)")
+        .inScopes("'tenant-' || (1000 + n)")
         .write(1_001);
 
     List<ScopeView> tenants = scene.operator().scopes();
@@ -181,16 +179,14 @@ class OperatorQueriesTest {
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().withScope(scope.value());
+    return WorkFilter.all().withScope(scope);
   }
 
-  private List<WorkId> ids(WorkFilter filter) {
+  private List<UUID> ids(WorkFilter filter) {
     return ids(filter, 1_000);
   }
 
-  private List<WorkId> ids(WorkFilter filter, int limit) {
-    return scene.operator().list(filter, limit).stream()
-        .map(work -> new WorkId(work.workId()))
-        .toList();
+  private List<UUID> ids(WorkFilter filter, int limit) {
+    return scene.operator().list(filter, limit).stream().map(work -> work.workId()).toList();
   }
 }

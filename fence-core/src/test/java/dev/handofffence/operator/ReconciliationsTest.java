@@ -11,15 +11,14 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.operator.Reconciliations.Due;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,7 +32,7 @@ class ReconciliationsTest {
       OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
   private final OperatorFixture scene = new OperatorFixture();
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
   private Connection dispatcher;
   private Connection runtime;
 
@@ -52,7 +51,7 @@ class ReconciliationsTest {
 
   @Test
   void workInDoubt_isTakenOnceWithWhatItsReconcilerNeeds() throws SQLException {
-    WorkId work = due(scope);
+    UUID work = due(scope);
     Reconciliations reconciliations = reconciliations();
     Due found = reconciliations.find(dispatcher, 100).get(0);
 
@@ -72,8 +71,7 @@ class ReconciliationsTest {
   /** The worker that lost its lease may still send; and a provider is not asked in a hurry. */
   @Test
   void nobody_isAskedBeforeTheRetryDelayAndOneLeaseHavePassed() throws SQLException {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
     assertThat(isPutOff(work)).isTrue();
     makeDue(work);
@@ -94,21 +92,21 @@ class ReconciliationsTest {
     for (int i = 0; i < 30; i++) {
       due(scope);
     }
-    List<WorkId> quiet = List.of(due(Store.newScope()), due(Store.newScope()));
+    List<UUID> quiet = List.of(due(Store.newScope()), due(Store.newScope()));
 
-    List<WorkId> found = reconciliations().find(dispatcher, 10).stream().map(Due::workId).toList();
+    List<UUID> found = reconciliations().find(dispatcher, 10).stream().map(Due::workId).toList();
 
     assertThat(found).containsAll(quiet).hasSizeLessThan(10);
   }
 
   @Test
   void searches_goOnWhereTheLastOneEndedUntilAllIsTaken() throws SQLException {
-    List<WorkId> all = new ArrayList<>();
+    List<UUID> all = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
       all.add(due(i % 2 == 0 ? scope : Store.newScope()));
     }
     Reconciliations reconciliations = reconciliations();
-    List<WorkId> taken = new ArrayList<>();
+    List<UUID> taken = new ArrayList<>();
 
     List<Due> found = reconciliations.find(dispatcher, 5);
     while (!found.isEmpty()) {
@@ -123,7 +121,7 @@ class ReconciliationsTest {
 
   @Test
   void lockedRow_isPassedOver() throws SQLException {
-    WorkId work = due(scope);
+    UUID work = due(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
     try (Connection rival = scene.store.database.superuser().getConnection();
         var statement = rival.createStatement()) {
@@ -163,19 +161,18 @@ class ReconciliationsTest {
   }
 
   /** Writes a Work whose effect is in doubt, and lets the time pass until a reconciler may ask. */
-  private WorkId due(ScopeId tenant) {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
+  private UUID due(String tenant) {
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
     makeDue(work);
     return work;
   }
 
-  private void makeDue(WorkId work) {
+  private void makeDue(UUID work) {
     scene.store.change("dispatch", work, "reconcile_at = reconcile_at - interval '1 hour'");
   }
 
   /** By about an hour: the retry delay. */
-  private boolean isPutOff(WorkId work) {
+  private boolean isPutOff(UUID work) {
     return scene
         .store
         .dispatch(work, "reconcile_at > clock_timestamp() + interval '30 minutes'")

@@ -13,11 +13,10 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.ReconciliationWriter;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,7 @@ class ResolutionTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -59,7 +58,7 @@ class ResolutionTest {
     "RECONCILE_BEFORE_RETRY, resolve",
   })
   void applied_endsAsSucceededAlsoWithoutAResult(ProviderSafety safety, String kind) {
-    WorkId work = inDoubt(safety);
+    UUID work = inDoubt(safety);
 
     assertDone(prove(kind, work, Evidence.applied(null)));
 
@@ -72,7 +71,7 @@ class ResolutionTest {
 
   @Test
   void appliedWithManualResolution_needsAResult() {
-    WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
     assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
     assertRefused("reconcile", work, Evidence.applied("sent"), Problem.EVIDENCE_REQUIRED);
 
@@ -90,7 +89,7 @@ class ResolutionTest {
             PayloadCodecs.text(),
             PayloadCodecs.none(),
             ProviderSafety.MANUAL_RESOLUTION);
-    WorkId work = scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, scene.store.write(scope, definition));
+    UUID work = scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, scene.store.write(scope, definition));
 
     assertDone(prove("resolve", work, Evidence.applied(null)));
 
@@ -99,13 +98,13 @@ class ResolutionTest {
 
   @Test
   void resultOfAnotherFormat_isNoEvidence() {
-    WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
     for (Object result : List.of(List.of(1), new byte[] {'1'})) {
       OneDecision.assertRefused(
           scene.resolve(scope, work, Evidence.applied(result)), Problem.EVIDENCE_REQUIRED);
     }
 
-    WorkId asked = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID asked = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkContract<String, Integer> deployed =
         WorkContract.of(
             "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -122,7 +121,7 @@ class ResolutionTest {
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
   void notApplied_isTriedAgainUnlessOnlyAnOperatorMay(ProviderSafety safety, String state) {
-    WorkId work = inDoubt(safety);
+    UUID work = inDoubt(safety);
 
     assertDone(prove("resolve", work, Evidence.notApplied()));
 
@@ -133,7 +132,7 @@ class ResolutionTest {
 
   @Test
   void triedAgainAfterTheProof_hasTheNextAttemptNumber() {
-    WorkId work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertDone(prove("reconcile", work, Evidence.notApplied()));
 
     assertThat(scene.lease(scope, work).attempt()).isEqualTo(2);
@@ -143,7 +142,7 @@ class ResolutionTest {
 
   @Test
   void manualResolution_isRetriedByCommandAlone() {
-    WorkId work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = inDoubt(ProviderSafety.MANUAL_RESOLUTION);
     OneDecision.assertRefused(scene.retry(scope, work), Problem.EVIDENCE_REQUIRED);
     assertDone(prove("resolve", work, Evidence.notApplied()));
 
@@ -155,7 +154,7 @@ class ResolutionTest {
 
   @Test
   void notApplied_withoutAnAttemptLeftIsFailed() {
-    WorkId work = inDoubt(ProviderSafety.PROVIDER_KEYED);
+    UUID work = inDoubt(ProviderSafety.PROVIDER_KEYED);
 
     assertDone(prove("reconcile", work, Evidence.notApplied()));
 
@@ -165,7 +164,7 @@ class ResolutionTest {
 
   @Test
   void notApplied_carriesOutARequestedCancellation() {
-    WorkId work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertDone(scene.cancel(scope, work));
     OneDecision.assertRefused(scene.retry(scope, work), Problem.CANCELLATION_REQUESTED);
 
@@ -178,7 +177,7 @@ class ResolutionTest {
   @ParameterizedTest
   @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})
   void severalAttemptsInDoubt_areDecidedTogether(boolean applied, String permits, String state) {
-    WorkId work = scene.workAt(At.LEASED_IN_DOUBT, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.LEASED_IN_DOUBT, scope, ProviderSafety.PROVIDER_KEYED);
     assertDone(scene.cancel(scope, work));
     scene.store.expireLease(work);
     scene.settleLost(work);
@@ -192,7 +191,7 @@ class ResolutionTest {
 
   @Test
   void passedDeadline_leavesReconciliationOpen() {
-    WorkId work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = inDoubt(ProviderSafety.RECONCILE_BEFORE_RETRY);
     scene.store.passDeadline(work);
     OneDecision.assertRefused(scene.retry(scope, work), Problem.DEADLINE_PASSED);
 
@@ -203,7 +202,7 @@ class ResolutionTest {
 
   @Test
   void nothingInDoubt_needsNoEvidence() {
-    WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.EVIDENCE_REQUIRED);
@@ -212,7 +211,7 @@ class ResolutionTest {
   @ParameterizedTest
   @EnumSource(names = {"READY", "READY_IN_DOUBT", "LEASED"})
   void workThatIsNotSuspended_isNotResolvedOrReleased(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(at, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.TRANSITION_REJECTED);
@@ -224,7 +223,7 @@ class ResolutionTest {
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
   void workThatHasEnded_isNotResolvedOrReleased(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.WORK_TERMINAL);
     OneDecision.assertRefused(scene.release(scope, work), Problem.WORK_TERMINAL);
@@ -232,7 +231,7 @@ class ResolutionTest {
 
   @Test
   void workWhoseContractIsThereAgain_isReleased() {
-    WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     assertDone(scene.release(scope, work));
 
@@ -241,22 +240,22 @@ class ResolutionTest {
   }
 
   /** A Work that may be repeated is suspended only when no attempt is left. */
-  private WorkId inDoubt(ProviderSafety safety) {
+  private UUID inDoubt(ProviderSafety safety) {
     boolean mayBeRepeated =
         safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
-    WorkId work =
+    UUID work =
         scene.store.write(
             scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.MUCH_LATER));
     return scene.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
   }
 
-  private CommandResult prove(String kind, WorkId work, Evidence<String> evidence) {
+  private CommandResult prove(String kind, UUID work, Evidence<String> evidence) {
     return kind.equals("resolve")
         ? scene.resolve(scope, work, evidence)
         : scene.reconcile(scene.ask(scope, work), CONTRACT, evidence);
   }
 
-  private void assertRefused(String kind, WorkId work, Evidence<String> evidence, Problem problem) {
+  private void assertRefused(String kind, UUID work, Evidence<String> evidence, Problem problem) {
     AmbiguousWork asked = kind.equals("resolve") ? null : scene.ask(scope, work);
     String before = scene.store.everythingOf(work);
 
@@ -269,7 +268,7 @@ class ResolutionTest {
     assertThat(scene.store.everythingOf(work)).isEqualTo(before);
   }
 
-  private static String result(WorkId work) {
+  private static String result(UUID work) {
     return scene.store.database.queryValue(
         "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '%s' AND state = 'applied'"
             .formatted(work));

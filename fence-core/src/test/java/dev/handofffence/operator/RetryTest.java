@@ -13,12 +13,11 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,7 +30,7 @@ class RetryTest {
 
   private static OperatorFixture scene;
 
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
@@ -46,7 +45,7 @@ class RetryTest {
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "CANCELED"})
   void workThatEndedWithoutEffect_runsAgain(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(at, scope, ProviderSafety.MANUAL_RESOLUTION);
     long revision = scene.revision(scope, work);
 
     assertDone(scene.retry(scope, work));
@@ -59,7 +58,7 @@ class RetryTest {
 
   @Test
   void history_keepsTheEndOfWorkThatRunsAgain() {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
     String before = scene.store.history(work);
 
     assertDone(scene.retry(scope, work));
@@ -70,7 +69,7 @@ class RetryTest {
   /** Otherwise a report of the attempt before could pass for one of the next. */
   @Test
   void generation_isAboveThatOfTheLastPermit() {
-    WorkId work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
     Claim before = scene.lease(scope, work);
     scene.end(before, Exit.NO_EFFECT);
 
@@ -85,7 +84,7 @@ class RetryTest {
   /** Otherwise a payment would be made after the day on which it was still wanted. */
   @Test
   void workThatEnded_keepsItsDeadline() {
-    WorkId work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.ready(scope, ProviderSafety.IDEMPOTENT);
     scene.store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '1 hour'");
     assertDone(scene.cancel(scope, work));
     scene.store.change("work", work, "deadline_at = deadline_at - interval '1 hour'");
@@ -99,7 +98,7 @@ class RetryTest {
 
   @Test
   void readyWork_runsNow() {
-    WorkId work = scene.workAt(At.READY_IN_DOUBT, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.READY_IN_DOUBT, scope, ProviderSafety.PROVIDER_KEYED);
     assertThat(scene.store.dispatch(work, "due_at > clock_timestamp()")).isEqualTo("t");
 
     assertDone(scene.retry(scope, work));
@@ -110,7 +109,7 @@ class RetryTest {
 
   @Test
   void retry_goesBeyondTheAttemptsOfThePolicy() {
-    WorkId work =
+    UUID work =
         scene.store.write(
             scope,
             OperatorFixture.definition(
@@ -129,7 +128,7 @@ class RetryTest {
   @ParameterizedTest
   @EnumSource(names = {"LEASED", "SUCCEEDED"})
   void workThatRunsOrSucceeded_isLeftAlone(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(at, scope, ProviderSafety.IDEMPOTENT);
     String before = scene.store.everythingOf(work);
 
     assertRefused(
@@ -141,8 +140,8 @@ class RetryTest {
 
   @Test
   void endedWorkOfADisabledScope_staysAsItIs() {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    scene.operator().disableScope(scope.value(), TICKET);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    scene.operator().disableScope(scope, TICKET);
 
     assertRefused(scene.retry(scope, work), Problem.SCOPE_DISABLED);
     assertRefused(scene.operator().retry(ofScope(), TICKET), Problem.SCOPE_DISABLED);
@@ -151,11 +150,11 @@ class RetryTest {
 
   @Test
   void allThatFailed_runAgainOnce() {
-    List<WorkId> failed =
+    List<UUID> failed =
         Stream.generate(() -> scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT))
             .limit(5)
             .toList();
-    WorkId canceled = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
+    UUID canceled = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter allFailed = ofScope().withState(WorkState.FAILED);
     AuditInfo decision = TICKET.commandId("INC-1");
 
@@ -170,9 +169,9 @@ class RetryTest {
 
   @Test
   void whatMayNotRunAgain_isPassedOver() {
-    WorkId ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
-    WorkId leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
-    WorkId inDoubt = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
+    UUID inDoubt = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     CommandResult decided = scene.operator().retry(ofScope(), TICKET);
 
@@ -186,6 +185,6 @@ class RetryTest {
   }
 
   private WorkFilter ofScope() {
-    return WorkFilter.all().withScope(scope.value());
+    return WorkFilter.all().withScope(scope);
   }
 }

@@ -8,11 +8,10 @@ import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +24,7 @@ class WakeByCommandTest {
       OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
 
   private final OperatorFixture scene = new OperatorFixture();
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
   private Connection listener;
 
   @BeforeEach
@@ -42,7 +41,7 @@ class WakeByCommandTest {
 
   @Test
   void retry_notifies() throws SQLException {
-    WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     idleHost();
 
     assertDone(scene.retry(scope, work));
@@ -52,7 +51,7 @@ class WakeByCommandTest {
 
   @Test
   void release_notifies() throws SQLException {
-    WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     idleHost();
 
     assertDone(scene.release(scope, work));
@@ -62,8 +61,7 @@ class WakeByCommandTest {
 
   @Test
   void proofThatNothingWasSent_notifies() throws SQLException {
-    WorkId work =
-        scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     idleHost();
 
     assertDone(scene.reconcile(scene.ask(scope, work), CONTRACT, Evidence.notApplied()));
@@ -78,14 +76,14 @@ class WakeByCommandTest {
     scene.store.rotateEpoch();
     idleHost();
 
-    assertDone(scene.operator().release(WorkFilter.all().withScope(scope.value()), false, TICKET));
+    assertDone(scene.operator().release(WorkFilter.all().withScope(scope), false, TICKET));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void command_withoutAnIdleHost_doesNotNotify() throws SQLException {
-    WorkId work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
 
     assertDone(scene.release(scope, work));
 

@@ -151,7 +151,7 @@ class WorkOperatorTest {
   @Test
   void decisionAboutMany_goesOnAfterACrash() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    WorkRows.of(store.database, charge).in("'tenant-' || n % 3").write(1_100);
+    WorkRows.of(store.database, charge).inScopes("'tenant-' || n % 3").write(1_100);
     AuditInfo incident = DECISION.commandId("INC-43");
     WorkOperator dying =
         operator.onProgress(

@@ -14,7 +14,6 @@ import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Collections;
@@ -37,7 +36,7 @@ class BatchTest {
   @Test
   void everyRequest_hasItsOwnResultInItsPlace() {
     Enqueued known = fixture.acceptance().enqueue(request("c1", "k1", "one")).orElseThrow();
-    ScopeId disabled = ScopeId.of("disabled");
+    String disabled = "disabled";
     fixture.acceptance().enqueue(request(disabled, "c", "k", "x")).orElseThrow();
     fixture.disableScope(disabled);
 
@@ -46,7 +45,7 @@ class BatchTest {
             .acceptance()
             .enqueueAll(
                 List.of(
-                    request(ScopeId.of("zulu"), "c", "k", "in a new scope"),
+                    request("zulu", "c", "k", "in a new scope"),
                     request("c1", "k1", "one"),
                     request(disabled, "c9", "k9", "x"),
                     request("c1", "k1", "other"),
@@ -56,7 +55,7 @@ class BatchTest {
                         "k3",
                         "late",
                         work -> work.deadline(Instant.parse("2001-01-01T00:00:00Z"))),
-                    request(ScopeId.of("alpha"), "c", "k", "in another new scope")));
+                    request("alpha", "c", "k", "in another new scope")));
 
     assertThat(results).hasSize(7);
     assertThat(results.get(0)).matches(BatchTest::isNew);

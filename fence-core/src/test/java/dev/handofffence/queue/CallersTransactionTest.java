@@ -14,7 +14,6 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -190,8 +189,7 @@ class CallersTransactionTest {
             + change);
 
     assertThat(acceptance.enqueue(request("c2", "k2", "two")).isSuccess()).isFalse();
-    assertThat(acceptance.enqueue(request(ScopeId.of("new"), "c2", "k2", "two")).isSuccess())
-        .isFalse();
+    assertThat(acceptance.enqueue(request("new", "c2", "k2", "two")).isSuccess()).isFalse();
     assertThat(fixture.contents()).isEqualTo(before);
   }
 
@@ -270,9 +268,7 @@ class CallersTransactionTest {
           .hasMessageContaining("DUR101")
           .hasMessageContaining("isolation level " + level.toLowerCase(Locale.ROOT));
       assertThatThrownBy(
-              () ->
-                  acceptance.enqueue(
-                      caller.connection(), request(ScopeId.of("new"), "c2", "k2", "two")))
+              () -> acceptance.enqueue(caller.connection(), request("new", "c2", "k2", "two")))
           .hasMessageContaining("DUR101");
 
       assertThat(caller.scopes()).isEmpty();

@@ -4,7 +4,6 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.store.ScopeId;
 
 /** A database, acceptance with the restricted runtime role, and looks at what it wrote. */
 final class EnqueueFixture implements AutoCloseable {
@@ -53,8 +52,8 @@ final class EnqueueFixture implements AutoCloseable {
   }
 
   /** As an operator does. */
-  void disableScope(ScopeId scope) {
-    database.execute(DISABLE + " WHERE scope_id = '" + scope.value() + "'");
+  void disableScope(String scope) {
+    database.execute(DISABLE + " WHERE scope_id = '" + scope + "'");
   }
 
   @Override

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.store.ScopeId;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -84,10 +83,7 @@ class EnqueueMatrixTest {
   @Test
   void sameIdsInAnotherScope_areUnrelated() {
     Enqueued other =
-        fixture
-            .acceptance()
-            .enqueue(request(ScopeId.of("tenant-2"), "c1", "k1", "other"))
-            .orElseThrow();
+        fixture.acceptance().enqueue(request("tenant-2", "c1", "k1", "other")).orElseThrow();
 
     assertThat(other.isDuplicate()).isFalse();
     assertThat(other.workId()).isNotEqualTo(first.workId());

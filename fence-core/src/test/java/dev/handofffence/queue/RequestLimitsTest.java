@@ -16,8 +16,8 @@ import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -91,7 +91,7 @@ class RequestLimitsTest {
   void identifiersOfAnotherForm_areRefusedWithoutBeingRepeated(String value) {
     for (ThrowingCallable made :
         List.<ThrowingCallable>of(
-            () -> ScopeId.of(value),
+            () -> WorkFilter.all().withScope(value),
             () -> SEND.request(value, "x"),
             () -> SEND.request("k1", "x").commandId(value),
             () -> SEND.request("k1", "x").header(value, "x"),
@@ -103,8 +103,8 @@ class RequestLimitsTest {
   @Test
   void identifiersThatAreTooLong_areRefused() {
     String longest = "x".repeat(200);
-    assertThat(ScopeId.of(longest).value()).isEqualTo(longest);
-    assertInvalid(() -> ScopeId.of(longest + "x"), "201 characters");
+    assertThat(SEND.request(longest, "x").key()).isEqualTo(longest);
+    assertInvalid(() -> WorkFilter.all().withScope(longest + "x"), "201 characters");
     assertInvalid(() -> contract(longest + "x"), "201 characters");
     assertInvalid(() -> SEND.request(longest + "x", "x"), "201 characters");
   }

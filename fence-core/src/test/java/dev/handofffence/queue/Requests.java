@@ -5,7 +5,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -13,7 +12,7 @@ import java.util.stream.IntStream;
 /** Requests that the tests of acceptance have in common. */
 final class Requests {
 
-  static final ScopeId SCOPE = ScopeId.of("tenant-1");
+  static final String SCOPE = "tenant-1";
 
   static final WorkContract<String, String> SEND =
       WorkContract.of(
@@ -28,7 +27,7 @@ final class Requests {
     return request(SCOPE, command, key, payload);
   }
 
-  static Request request(ScopeId scope, String command, String key, String payload) {
+  static Request request(String scope, String command, String key, String payload) {
     return new Request(scope, SEND.request(key, payload).commandId(command));
   }
 
@@ -44,7 +43,7 @@ final class Requests {
   static List<Request> inScopes(int scopes, String command) {
     return IntStream.range(0, scopes)
         .mapToObj(n -> scopes - 1 - n)
-        .map(n -> request(ScopeId.of("scope-" + n), command, command, "payload " + n))
+        .map(n -> request("scope-" + n, command, command, "payload " + n))
         .toList();
   }
 }

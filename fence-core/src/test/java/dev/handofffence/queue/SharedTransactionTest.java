@@ -15,7 +15,6 @@ import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -132,10 +131,10 @@ class SharedTransactionTest {
     try (CallerSession holder = CallerSession.open(database)) {
       fixture
           .acceptance()
-          .enqueue(holder.connection(), request(ScopeId.of("new"), "first", "first", "one"))
+          .enqueue(holder.connection(), request("new", "first", "first", "one"))
           .orElseThrow();
       var answers = acceptWhileOneIsUnderway(1);
-      var second = accept(request(ScopeId.of("new"), "second", "second", "one"));
+      var second = accept(request("new", "second", "second", "one"));
       awaitCallers(3);
       gate.open();
 

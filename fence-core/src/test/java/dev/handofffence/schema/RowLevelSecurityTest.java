@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -217,7 +216,7 @@ class RowLevelSecurityTest {
   }
 
   private static String key(String scope) {
-    return Long.toString(ScopeKey.of(ScopeId.of(scope)));
+    return Long.toString(ScopeKey.of(scope));
   }
 
   /** Counts what the command touched; anything but a refusal that is expected is a failure. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -96,7 +95,7 @@ class ScopeAndEpochLockTest {
   @Test
   void scopeKey_isTheSameInJava() {
     assertThat(database.queryValue("SELECT durable.scope_key('mine')"))
-        .isEqualTo(Long.toString(ScopeKey.of(ScopeId.of("mine"))));
+        .isEqualTo(Long.toString(ScopeKey.of("mine")));
   }
 
   private String modeHeld() {

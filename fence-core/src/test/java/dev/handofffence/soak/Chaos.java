@@ -7,7 +7,6 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.EpochLockedException;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.testing.PostgresServer;
@@ -165,7 +164,7 @@ final class Chaos {
 
   /** A worker that is paused in a handoff is in the way until the server ends its transaction. */
   private void disableScope() {
-    ScopeId scope = stage.anyScope(random);
+    String scope = stage.anyScope(random);
     try {
       Retries.ask(
           () -> {

@@ -3,7 +3,6 @@ package dev.handofffence.soak;
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeView;
@@ -46,9 +45,9 @@ final class Operators {
   }
 
   /** Lets Work run again that has ended as failed; each end is told. */
-  void retryFailed(ScopeId scope) {
+  void retryFailed(String scope) {
     AuditInfo again = decision("wanted after all");
-    WorkFilter failed = WorkFilter.byState(WorkState.FAILED).withScope(scope.value());
+    WorkFilter failed = WorkFilter.byState(WorkState.FAILED).withScope(scope);
     Retries.ask(() -> stage.operator().retry(failed, again));
   }
 

@@ -10,9 +10,7 @@ import dev.handofffence.internal.operator.ScopeDisabler;
 import dev.handofffence.internal.operator.WhoAndWhy;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -20,6 +18,7 @@ import dev.handofffence.testing.history.Observations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -31,7 +30,7 @@ final class Stage implements AutoCloseable {
   final DurableDatabase database;
   final Observations book = new Observations();
   final Provider provider;
-  final List<ScopeId> scopes = new CopyOnWriteArrayList<>();
+  final List<String> scopes = new CopyOnWriteArrayList<>();
   final List<Accepted> accepted = new CopyOnWriteArrayList<>();
   private final HikariDataSource operators;
   private final HikariDataSource applications;
@@ -40,7 +39,7 @@ final class Stage implements AutoCloseable {
   private int scopesMade;
 
   /** A Work that was accepted, and where. */
-  record Accepted(ScopeId scope, WorkId work) {}
+  record Accepted(String scope, UUID work) {}
 
   Stage(DurableDatabase database) {
     this.database = database;
@@ -56,10 +55,10 @@ final class Stage implements AutoCloseable {
 
   /** Adds a scope to those that traffic uses. */
   void openScope() {
-    scopes.add(ScopeId.of("tenant-" + ++scopesMade));
+    scopes.add("tenant-" + ++scopesMade);
   }
 
-  ScopeId anyScope(Random random) {
+  String anyScope(Random random) {
     return scopes.get(random.nextInt(scopes.size()));
   }
 
@@ -90,7 +89,7 @@ final class Stage implements AutoCloseable {
   }
 
   /** Disables a scope, unless transactions are in the way for longer than that. */
-  void disable(ScopeId scope, Duration patience) {
+  void disable(String scope, Duration patience) {
     WhoAndWhy decision = WhoAndWhy.because("gone").actor("turmoil").commandId("gone");
     new ScopeDisabler(store, operators).disable(scope, decision, patience);
   }

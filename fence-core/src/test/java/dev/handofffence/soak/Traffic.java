@@ -7,7 +7,6 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.WorkId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -96,11 +95,11 @@ final class Traffic {
 
   private void write(Request request, UUID work) {
     stage.book.enqueued(
-        request.scope().value() + "/" + request.work().commandId(),
+        request.scope() + "/" + request.work().commandId(),
         work,
         request.work().delay(),
         request.work().deadline().orElse(null));
-    stage.accepted.add(new Stage.Accepted(request.scope(), new WorkId(work)));
+    stage.accepted.add(new Stage.Accepted(request.scope(), work));
   }
 
   /** The answers of the active epoch; refusals are those that the turmoil explains. */

@@ -17,7 +17,6 @@ import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
 import dev.handofffence.internal.sql.SqlFailure;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.testing.PostgresServer;
 import java.lang.reflect.InvocationHandler;
@@ -246,7 +245,7 @@ class InvalidInputTest {
   }
 
   private static Request request() {
-    return new Request(ScopeId.of("tenant-1"), SEND.request("k1", "payload"));
+    return new Request("tenant-1", SEND.request("k1", "payload"));
   }
 
   /** The real database, whose driver claims to have met another version. */

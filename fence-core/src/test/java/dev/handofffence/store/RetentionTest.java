@@ -20,8 +20,6 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.queue.Enqueued;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.At;
@@ -50,7 +48,7 @@ class RetentionTest {
       OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
 
   private final OperatorFixture scene = new OperatorFixture();
-  private final ScopeId scope = Store.newScope();
+  private final String scope = Store.newScope();
   private final StoreRetention retention = StoreRetention.of(scene.store.database.retention());
   private final DatabaseClock clock = DatabaseClock.stop(scene.store.database);
 
@@ -62,9 +60,9 @@ class RetentionTest {
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
   void finishedWork_isRemovedWholeOnceItIsOld(At at) {
-    WorkId old = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID old = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    WorkId recent = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID recent = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
 
     RetentionResult result = run();
 
@@ -79,7 +77,7 @@ class RetentionTest {
       mode = EnumSource.Mode.EXCLUDE,
       names = {"SUCCEEDED", "FAILED", "CANCELED"})
   void workThatHasNotEnded_staysHoweverOld(At at) {
-    WorkId work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(10_000));
     String before = scene.store.everythingOf(work);
 
@@ -91,7 +89,7 @@ class RetentionTest {
 
   @Test
   void workThatRunsAgain_stays() {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     assertDone(scene.retry(scope, work));
     clock.advance(Duration.ofDays(31));
 
@@ -113,26 +111,26 @@ class RetentionTest {
 
   @Test
   void removedWork_isAbsentForOperators() {
-    WorkId work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     run();
 
     assertThat(scene.retry(scope, work)).hasToString("0 changed");
-    assertThat(scene.operator().list(WorkFilter.all().withScope(scope.value()), 1_000)).isEmpty();
+    assertThat(scene.operator().list(WorkFilter.all().withScope(scope), 1_000)).isEmpty();
   }
 
   @Test
   void repeatedCommandAfterRetention_isStillADuplicateWithTheOriginalIds() {
     Request request = new Request(scope, DEFINITION.request("k-1", "a note"));
     Enqueued first = accept(request);
-    scene.takeTo(At.SUCCEEDED, scope, new WorkId(first.workId()));
+    scene.takeTo(At.SUCCEEDED, scope, first.workId());
     clock.advance(Duration.ofDays(364));
     assertThat(run().removedWork()).isEqualTo(1);
 
     Enqueued again = accept(request);
 
     assertThat(again).isEqualTo(new Enqueued(first.workId(), true, WorkState.SUCCEEDED));
-    assertThat(scene.find(scope, new WorkId(first.workId()))).isEmpty();
+    assertThat(scene.find(scope, first.workId())).isEmpty();
     assertThat(
             scene
                 .store
@@ -153,7 +151,7 @@ class RetentionTest {
 
   @Test
   void identity_outlivesItsWindowAsLongAsItsWork() {
-    WorkId work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     clock.advance(Duration.ofDays(10_000));
 
     assertThat(run().removedKeys()).isZero();
@@ -163,7 +161,7 @@ class RetentionTest {
 
   @Test
   void operatorsCommand_isRememberedForTheIdentityWindow() {
-    WorkId work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = TICKET.commandId("INC-1");
     assertDone(scene.operator().cancel(about(scope, work), decision));
     clock.advance(Duration.ofDays(100));
@@ -178,7 +176,7 @@ class RetentionTest {
 
   @Test
   void worker_isForgottenOnceItIsLongGone_unlessItHoldsALease() {
-    WorkId work = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID gone = worker("31 days", "gen_random_uuid()");
     UUID recent = worker("29 days", "gen_random_uuid()");
     UUID owner =
@@ -214,8 +212,8 @@ class RetentionTest {
 
   @Test
   void states_chooseWhatIsRemoved() {
-    WorkId succeeded = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId failed = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID succeeded = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID failed = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
 
     RetentionResult result =
@@ -229,8 +227,8 @@ class RetentionTest {
 
   @Test
   void passes_areBoundedAndGoOnWhereTheLastOneEnded() {
-    List<ScopeId> scopes = List.of(ScopeId.of("a"), ScopeId.of("b"), ScopeId.of("c"));
-    for (ScopeId each : scopes) {
+    List<String> scopes = List.of("a", "b", "c");
+    for (String each : scopes) {
       for (int i = 0; i < 3; i++) {
         scene.workAt(At.FAILED, each, ProviderSafety.PROVIDER_KEYED);
       }
@@ -257,8 +255,8 @@ class RetentionTest {
 
   @Test
   void lockedWork_isPassedOver() throws SQLException {
-    WorkId held = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
-    WorkId free = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID held = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID free = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     try (CallerSession other = CallerSession.open(scene.store.database)) {
       other.execute(OperatorFixture.show(scope));
@@ -354,7 +352,7 @@ class RetentionTest {
     return retention.run(POLICY, RetentionPosition.START, 10_000);
   }
 
-  private String rowsOf(WorkId work) {
+  private String rowsOf(UUID work) {
     return scene.store.database.queryValue(
         """
         SELECT format('identity %%s, others %%s',

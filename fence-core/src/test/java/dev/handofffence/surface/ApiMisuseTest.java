@@ -21,7 +21,6 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.SourceFiles;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.surface.Application.Executor;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -149,7 +149,7 @@ class ApiMisuseTest {
   @Test
   void everyAttempt_hasTheSameProviderKey() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
-    WorkId work = application.store.enqueue(contract);
+    UUID work = application.store.enqueue(contract);
     for (int attempt = 1; attempt <= 2; attempt++) {
       application.store.makeDue(work);
       application
@@ -167,7 +167,7 @@ class ApiMisuseTest {
           .run(RunLimits.of(1));
     }
 
-    assertThat(application.sent).containsExactly(work.value(), work.value());
+    assertThat(application.sent).containsExactly(work, work);
   }
 
   @Test
@@ -257,7 +257,7 @@ class ApiMisuseTest {
   @Test
   void ledgerRowOfAnEarlierAttempt_isNoProofThatNothingWasSent() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
-    WorkId work = application.store.enqueue(contract);
+    UUID work = application.store.enqueue(contract);
     for (int attempt = 1; attempt <= 2; attempt++) {
       application.store.makeDue(work);
       application

@@ -10,7 +10,6 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.List;
@@ -39,7 +38,7 @@ final class Application implements AutoCloseable {
   }
 
   /** The state of a Work after one attempt, and the exit that its executor has returned. */
-  record Attempted(WorkId work, WorkExit<String> exit) {}
+  record Attempted(UUID work, WorkExit<String> exit) {}
 
   static WorkContract<String, String> contract(ProviderSafety safety) {
     return Store.definition(safety);
@@ -57,7 +56,7 @@ final class Application implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return store.queue().scope(Store.SCOPE.value());
+    return store.queue().scope(Store.SCOPE);
   }
 
   WorkQueue queue(TransactionRunner transactions) {
@@ -80,7 +79,7 @@ final class Application implements AutoCloseable {
   Attempted attempt(
       WorkQueue queue, WorkContract<String, String> contract, Body<String, String> body) {
     AtomicReference<@Nullable WorkExit<String>> exit = new AtomicReference<>();
-    WorkId work = store.enqueue(contract);
+    UUID work = store.enqueue(contract);
     worker(
             queue,
             new Executor<>(

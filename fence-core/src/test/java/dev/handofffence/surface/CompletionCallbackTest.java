@@ -13,14 +13,13 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.RunResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -98,7 +97,7 @@ class CompletionCallbackTest {
   @Test
   void success_isToldOnceWithItsResult() {
     Telling executor = new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
 
     assertThat(run(executor).finished()).isEqualTo(1);
     run(executor);
@@ -110,7 +109,7 @@ class CompletionCallbackTest {
   void failure_isToldOnceWithItsCode() {
     Telling executor =
         new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("card_declined"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
 
     run(executor);
     run(executor);
@@ -122,7 +121,7 @@ class CompletionCallbackTest {
   void cancellation_isTold() {
     Telling executor = new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
     String key = "canceled";
-    WorkId work = accept(executor, request -> executor.contract.request(key, "a note"));
+    UUID work = accept(executor, request -> executor.contract.request(key, "a note"));
 
     application.queue().cancel(executor.contract, key);
     run(executor);
@@ -134,7 +133,7 @@ class CompletionCallbackTest {
   @Test
   void deadlineThatPasses_isTold() {
     Telling executor = new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
 
     application.store.passDeadline(work);
     run(executor);
@@ -146,11 +145,11 @@ class CompletionCallbackTest {
   @Test
   void decisionOfAPerson_isTold() {
     Telling executor = new Telling(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
     run(executor);
     assertThat(told(work)).as("a suspension is no end").isEmpty();
 
-    operator().resolve(WorkFilter.byId(work.value()), Evidence.applied("ch_17"), because());
+    operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_17"), because());
     run(executor);
     run(executor);
 
@@ -160,12 +159,12 @@ class CompletionCallbackTest {
   @Test
   void endInADisabledScope_isTold() {
     Telling executor = new Telling(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
-    ScopeId scope = Store.newScope();
-    WorkId work = application.store.enqueue(scope, executor.contract, request -> request);
+    String scope = Store.newScope();
+    UUID work = application.store.enqueue(scope, executor.contract, request -> request);
     run(executor);
 
-    operator().disableScope(scope.value(), because());
-    operator().resolve(WorkFilter.byId(work.value()), Evidence.applied("ch_18"), because());
+    operator().disableScope(scope, because());
+    operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_18"), because());
     run(executor);
     run(executor);
 
@@ -176,7 +175,7 @@ class CompletionCallbackTest {
   @Test
   void listenerThatThrows_isToldAgainAndItsWritesAreTakenBack() {
     Telling executor = new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
     failures.set(ALL);
 
     run(executor);
@@ -196,11 +195,11 @@ class CompletionCallbackTest {
   void workThatRunsAgainAfterAFailure_isToldAgain() {
     Telling executor =
         new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
     run(executor);
 
     executor.exit = WorkExit.succeeded("sent");
-    operator().retry(WorkFilter.byId(work.value()), because());
+    operator().retry(WorkFilter.byId(work), because());
     run(executor);
     run(executor);
 
@@ -212,14 +211,14 @@ class CompletionCallbackTest {
   void endThatCouldNotBeTold_isNotToldAfterALaterOne() {
     Telling executor =
         new Telling(ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
     failures.set(ALL);
     run(executor);
     failures.set(0);
     makeNoticesDue("1 day");
 
     executor.exit = WorkExit.succeeded("sent");
-    operator().retry(WorkFilter.byId(work.value()), because());
+    operator().retry(WorkFilter.byId(work), because());
     run(executor);
     makeNoticesDue("0");
     run(executor);
@@ -241,7 +240,7 @@ class CompletionCallbackTest {
             mayEnd.await();
           }
         };
-    WorkId work = application.store.enqueue(executor.contract);
+    UUID work = application.store.enqueue(executor.contract);
     Background<RunResult> first = Background.start(() -> run(executor));
     telling.await();
 
@@ -279,8 +278,7 @@ class CompletionCallbackTest {
     assertThat(application.queue().find(next, "after-chained")).isPresent();
   }
 
-  private static WorkId accept(
-      Telling executor, UnaryOperator<WorkRequest<String, String>> request) {
+  private static UUID accept(Telling executor, UnaryOperator<WorkRequest<String, String>> request) {
     return application.store.enqueue(Store.SCOPE, executor.contract, request);
   }
 
@@ -304,7 +302,7 @@ class CompletionCallbackTest {
   }
 
   /** Returns what the application has written about the ends of a Work. */
-  private static List<String> told(WorkId work) {
+  private static List<String> told(UUID work) {
     String notes =
         application.store.database.queryValue(
             "SELECT coalesce(string_agg(substr(note, 38), ','), '') FROM app.marker WHERE note LIKE '%s%%'"

@@ -13,7 +13,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.surface.Application.Executor;
@@ -23,6 +22,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.jooq.SQLDialect;
@@ -74,7 +74,7 @@ class HandoffExitsTest {
                         }));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.succeeded("sent"));
-    assertThat(application.sent).containsExactly(attempted.work().value());
+    assertThat(application.sent).containsExactly(attempted.work());
     assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
   }
 
@@ -122,7 +122,7 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work -> {
-              application.store.expireLease(new WorkId(work.id()));
+              application.store.expireLease(work.id());
               return work.handOff(tx -> Application.record(tx, "refused"))
                   .thenSend(application::send);
             });
@@ -138,7 +138,7 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work -> {
-              application.store.passDeadline(new WorkId(work.id()));
+              application.store.passDeadline(work.id());
               return work.handOff(tx -> true).thenSend(application::send);
             });
 
@@ -149,7 +149,7 @@ class HandoffExitsTest {
   @Test
   void tokenThatFiresInTheStep_sendsNothing() {
     CancellationSource stop = new CancellationSource();
-    WorkId work =
+    UUID work =
         attemptUntil(
             stop,
             new OwnTransactions(application.store.database.runtime()),
@@ -171,7 +171,7 @@ class HandoffExitsTest {
   void tokenThatFiresDuringTheCommit_sendsNothing() {
     CancellationSource stop = new CancellationSource();
     CancellationToken[] token = new CancellationToken[1];
-    WorkId work =
+    UUID work =
         attemptUntil(
             stop,
             new TransactionRunner() {
@@ -362,10 +362,10 @@ class HandoffExitsTest {
   }
 
   /** Makes one attempt in a pass that ends when the source is cancelled. */
-  private WorkId attemptUntil(
+  private UUID attemptUntil(
       CancellationSource stop, TransactionRunner transactions, Body<String, String> body) {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
-    WorkId work = application.store.enqueue(contract);
+    UUID work = application.store.enqueue(contract);
     application
         .worker(
             application.queue(transactions),
@@ -395,7 +395,7 @@ class HandoffExitsTest {
     assertNotSent(attempted.work(), state);
   }
 
-  private static void assertNotSent(WorkId work, String state) {
+  private static void assertNotSent(UUID work, String state) {
     assertThat(application.sent).isEmpty();
     assertThat(application.store.state(work)).isEqualTo(state);
   }

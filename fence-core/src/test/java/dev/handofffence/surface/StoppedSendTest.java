@@ -15,13 +15,13 @@ import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.surface.Application.Executor;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,7 +62,7 @@ class StoppedSendTest {
   /** A deployment in this moment is no reason to tell the customer that the payment failed. */
   @Test
   void workerThatStopsAfterTheCommit_sendsNothingAndCostsNoAttempt() throws Exception {
-    WorkId work = application.store.enqueue(ONE_ATTEMPT);
+    UUID work = application.store.enqueue(ONE_ATTEMPT);
     CountDownLatch committed = new CountDownLatch(1);
     CountDownLatch stopped = new CountDownLatch(1);
     WorkerBuilder worker =
@@ -85,7 +85,7 @@ class StoppedSendTest {
     assertThat(application.store.state(work)).isEqualTo("ready");
     worker(() -> true, given -> given.handOff(tx -> true).thenSend(application::send))
         .run(RunLimits.of(1));
-    assertThat(application.sent).containsExactly(work.value());
+    assertThat(application.sent).containsExactly(work);
   }
 
   /** As a second thread could, which waits for the first one no longer. */
@@ -171,7 +171,7 @@ class StoppedSendTest {
         WorkQueue.builder(application.store.database.runtime())
             .listener(listener)
             .build()
-            .scope(Store.SCOPE.value());
+            .scope(Store.SCOPE);
     return application.worker(queue, new Executor<>(ONE_ATTEMPT, body));
   }
 }

@@ -9,11 +9,11 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,7 @@ class ContractTest {
     WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = store.worker(known, SENDS);
-    WorkId work = store.enqueue(unknown);
+    UUID work = store.enqueue(unknown);
 
     assertThat(worker.run(RunLimits.of(8)))
         .isEqualTo(new RunCounts(0, 0, 0, 0, 0, 0, 0, Optional.empty()));
@@ -56,7 +56,7 @@ class ContractTest {
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = store.worker(first, SENDS);
     worker.run(RunLimits.of(8));
-    WorkId work = store.enqueue(second);
+    UUID work = store.enqueue(second);
 
     worker.register(Body.executor(second, SENDS)).run(RunLimits.of(8));
 
@@ -68,8 +68,8 @@ class ContractTest {
     WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
     WorkerBuilder oldRuntime = store.worker(older, SENDS);
-    WorkId newWork = store.enqueue(newer);
-    WorkId oldWork = store.enqueue(older);
+    UUID newWork = store.enqueue(newer);
+    UUID oldWork = store.enqueue(older);
 
     oldRuntime.run(RunLimits.of(8));
 
@@ -80,7 +80,7 @@ class ContractTest {
   @Test
   void payloadThatCannotBeDecodedHere_isLeftToOthers() {
     WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(good);
+    UUID work = store.enqueue(good);
 
     runWith(good, new UndecodableText("text"));
 
@@ -90,7 +90,7 @@ class ContractTest {
   @Test
   void payloadOfAnotherFormat_isLeftToOthers() {
     WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(good);
+    UUID work = store.enqueue(good);
 
     runWith(good, new UndecodableText("other"));
 
@@ -100,7 +100,7 @@ class ContractTest {
   @Test
   void payloadThatWasChangedInTheStore_isNotRun() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
 
     store.worker(definition, SENDS).run(RunLimits.of(8));
@@ -117,7 +117,7 @@ class ContractTest {
             new UndecodableText("text"),
             ProviderSafety.MANUAL_RESOLUTION);
     WorkerBuilder worker = store.worker(definition, SENDS);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     worker.run(RunLimits.of(8));
 
@@ -132,7 +132,7 @@ class ContractTest {
     store.worker(deployed, SENDS).run(RunLimits.of(8));
   }
 
-  private static void assertLeftToOthers(WorkId work, String code) {
+  private static void assertLeftToOthers(UUID work, String code) {
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.permits(work)).isEqualTo("no_effect");
     assertThat(store.history(work)).isEqualTo("accepted permitted no_effect:" + code);

@@ -8,8 +8,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.SQLException;
@@ -28,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FairDiscoveryTest {
 
   private static final int FLOOD = 2_000;
-  private static final ScopeId QUIET = ScopeId.of("quiet");
+  private static final String QUIET = "quiet";
 
   private static Store store;
 
@@ -47,7 +45,7 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(1, definition);
     flood(definition, 5);
-    List<WorkId> quiet = accept(definition, QUIET, 3);
+    List<UUID> quiet = accept(definition, QUIET, 3);
 
     worker.run(RunLimits.of(16));
 
@@ -59,7 +57,7 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(4, definition);
     flood(definition, 9);
-    WorkId quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
+    UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
 
     worker.run(RunLimits.of(8));
 
@@ -72,7 +70,7 @@ class FairDiscoveryTest {
     var other = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(1, flooded, other);
     flood(flooded, 5);
-    List<WorkId> quiet = accept(other, ScopeId.of("flood"), 3);
+    List<UUID> quiet = accept(other, "flood", 3);
 
     worker.run(RunLimits.of(16));
 
@@ -83,7 +81,7 @@ class FairDiscoveryTest {
   void expiredLeaseBehindAFlood_isRecovered() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(1, definition);
-    WorkId lost = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
+    UUID lost = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
     store.lease(Store.SCOPE, lost, UUID.randomUUID());
     store.expireLease(lost);
     flood(definition, 5);
@@ -99,10 +97,8 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(4, definition);
     flood(definition, 5);
-    List<WorkId> quiet =
-        IntStream.range(0, 60)
-            .mapToObj(n -> accept(definition, ScopeId.of("one-" + n), 1).get(0))
-            .toList();
+    List<UUID> quiet =
+        IntStream.range(0, 60).mapToObj(n -> accept(definition, "one-" + n, 1).get(0)).toList();
 
     IntStream.range(0, 40).forEach(n -> worker.run(RunLimits.of(4)));
 
@@ -115,11 +111,11 @@ class FairDiscoveryTest {
     WorkerBuilder worker = runtime(1, definition);
     flood(definition, 5);
     WorkRows.of(store.database, definition)
-        .in("'later-' || n")
+        .inScopes("'later-' || n")
         .priority(9)
         .due("now() + interval '1 hour'")
         .write(500);
-    WorkId quiet = accept(definition, QUIET, 1).get(0);
+    UUID quiet = accept(definition, QUIET, 1).get(0);
 
     worker.run(RunLimits.of(40));
 
@@ -133,12 +129,12 @@ class FairDiscoveryTest {
     flood(definition, 5);
     for (int priority : List.of(9, 7, 6)) {
       WorkRows.of(store.database, definition)
-          .in("'quiet'")
+          .inScopes("'quiet'")
           .priority(priority)
           .due("now() + interval '1 hour'")
           .write(20);
     }
-    WorkId quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
+    UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
 
     worker.run(RunLimits.of(8));
 
@@ -151,7 +147,7 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(2, definition);
     flood(definition, 5, "'flood-' || n % 20");
-    WorkId urgent = store.enqueue(ScopeId.of("urgent"), definition, r -> r.priority(9));
+    UUID urgent = store.enqueue("urgent", definition, r -> r.priority(9));
 
     worker.run(RunLimits.of(2));
 
@@ -165,8 +161,8 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(1, definition);
     flood(definition, 5);
-    List<WorkId> head = accept(definition, QUIET, lockedWorks);
-    WorkId behind = store.enqueue(QUIET, definition, r -> r.priority(0));
+    List<UUID> head = accept(definition, QUIET, lockedWorks);
+    UUID behind = store.enqueue(QUIET, definition, r -> r.priority(0));
 
     whileLocked(head, () -> worker.run(RunLimits.of(400)));
 
@@ -178,7 +174,7 @@ class FairDiscoveryTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = runtime(1, definition);
     flood(definition, 5);
-    List<WorkId> lost =
+    List<UUID> lost =
         IntStream.range(0, 6)
             .mapToObj(n -> store.enqueue(Store.SCOPE, definition, r -> r.priority(0)))
             .toList();
@@ -190,9 +186,9 @@ class FairDiscoveryTest {
     assertThat(store.permits(lost.get(5))).startsWith("unresolved");
   }
 
-  private static void whileLocked(List<WorkId> works, Runnable action) throws SQLException {
+  private static void whileLocked(List<UUID> works, Runnable action) throws SQLException {
     try (CallerSession session = CallerSession.open(store.database.superuser())) {
-      for (WorkId work : works) {
+      for (UUID work : works) {
         session.execute("SELECT FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
       }
       action.run();
@@ -216,20 +212,20 @@ class FairDiscoveryTest {
 
   private static void flood(WorkContract<String, String> definition, int priority, String scope) {
     WorkRows.of(store.database, definition)
-        .in(scope)
+        .inScopes(scope)
         .priority(priority)
         .due("now() - interval '1 hour' + n * interval '1 millisecond'")
         .write(FLOOD);
   }
 
-  private static List<WorkId> accept(
-      WorkContract<String, String> definition, ScopeId scope, int works) {
+  private static List<UUID> accept(
+      WorkContract<String, String> definition, String scope, int works) {
     return IntStream.range(0, works)
         .mapToObj(n -> store.enqueue(scope, definition, r -> r))
         .toList();
   }
 
-  private static boolean hasSucceeded(WorkId work) {
+  private static boolean hasSucceeded(UUID work) {
     return store.state(work).equals("succeeded");
   }
 }

@@ -9,7 +9,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
@@ -35,7 +34,7 @@ class InterruptedTest {
   void interruptedExecutor_isAmbiguousAndTheThreadStaysInterrupted() {
     AtomicBoolean interrupted = new AtomicBoolean();
 
-    WorkId work =
+    UUID work =
         run(
             given -> {
               throw new InterruptedException("in the middle of a call");
@@ -57,7 +56,7 @@ class InterruptedTest {
             PayloadCodecs.text(),
             definition.providerSafety());
 
-    WorkId work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
+    UUID work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
 
     assertThat(store.history(work)).endsWith("no_effect:interrupted_before_it_began");
     assertThat(store.state(work)).isEqualTo("ready");
@@ -68,7 +67,7 @@ class InterruptedTest {
   @Test
   @SuppressWarnings("NullAway") // what an application does that is not held to null-safety
   void executorWithoutAnExit_isAmbiguous() {
-    WorkId work = run(given -> null, new AtomicBoolean());
+    UUID work = run(given -> null, new AtomicBoolean());
 
     assertThat(store.history(work)).endsWith("suspended:no_exit");
   }
@@ -92,11 +91,11 @@ class InterruptedTest {
     }
   }
 
-  private WorkId run(Body<String, String> executors, AtomicBoolean interrupted) {
+  private UUID run(Body<String, String> executors, AtomicBoolean interrupted) {
     return run(definition, executors, interrupted);
   }
 
-  private WorkId run(
+  private UUID run(
       WorkContract<String, String> contract,
       Body<String, String> executors,
       AtomicBoolean interrupted) {
@@ -112,15 +111,13 @@ class InterruptedTest {
                             })
                         .start())
             .register(Body.executor(contract, executors));
-    WorkId work = accepted();
+    UUID work = accepted();
     worker.run(RunLimits.of(1));
     return work;
   }
 
-  private WorkId accepted() {
+  private UUID accepted() {
     String waiting = store.database.queryValue("SELECT min(work_id::text) FROM durable.dispatch");
-    return waiting.equals("null")
-        ? store.enqueue(definition)
-        : new WorkId(UUID.fromString(waiting));
+    return waiting.equals("null") ? store.enqueue(definition) : UUID.fromString(waiting);
   }
 }

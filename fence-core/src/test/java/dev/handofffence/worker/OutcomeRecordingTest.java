@@ -7,12 +7,12 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,7 +50,7 @@ class OutcomeRecordingTest {
             work -> {
               throw new Undescribable();
             });
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
 
@@ -73,7 +73,7 @@ class OutcomeRecordingTest {
                   task.run();
                 })
             .register(Body.executor(definition, WorkerFixture.succeeding()));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
     assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
@@ -88,8 +88,8 @@ class OutcomeRecordingTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker =
         store.builder().concurrency(8).register(Body.executor(definition, endingTogether(8)));
-    List<WorkId> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
-    WorkId culprit = works.get(3);
+    List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
+    UUID culprit = works.get(3);
     refuse("NEW.work_id = '" + culprit + "'", sqlState);
 
     CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(8)));
@@ -110,13 +110,13 @@ class OutcomeRecordingTest {
   @Test
   void hostWhoseReportIsRefused_goesOn() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkId culprit = store.enqueue(definition);
+    UUID culprit = store.enqueue(definition);
     refuse("NEW.work_id = '" + culprit + "'", "P0001");
     WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
     try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.until(() -> refusals() >= 6);
 
-      List<WorkId> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
+      List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
       others.forEach(work -> WorkerFixture.untilSucceeded(store, work));
 
       assertThat(store.state(culprit)).isEqualTo("leased");

@@ -15,13 +15,13 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.admin.ServiceRole;
 import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -57,7 +57,7 @@ class PoolWithoutAutocommitTest {
 
   @Test
   void work_isAcceptedRunAndLookedAt() {
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     assertThat(store.state(work)).as("committed").isEqualTo("ready");
 
     worker.run(RunLimits.of(1));
@@ -70,7 +70,7 @@ class PoolWithoutAutocommitTest {
 
   @Test
   void cancellation_commits() {
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     assertDone(operator().cancel(about(Store.SCOPE, work), TICKET));
 

@@ -13,8 +13,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.ReconciliationResult;
 import dev.handofffence.internal.worker.RunCounts;
@@ -26,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -69,7 +68,7 @@ class ReconcilerLimitsTest {
     try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
       Waits.until(store.database, "SELECT max(reconcile_count) = 1 FROM durable.dispatch");
 
-      WorkId work = store.enqueue(other);
+      UUID work = store.enqueue(other);
 
       Waits.until(store.database, hasSucceeded(work));
       WorkerFixture.until(
@@ -82,7 +81,7 @@ class ReconcilerLimitsTest {
   void reconcilerThatDoesNotAnswer_isNotAskedAboutTheSameWorkMeanwhile() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, hanging());
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
     CompletableFuture<ReconciliationResult> first = Background.supply(() -> worker.reconcile(PASS));
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
@@ -115,7 +114,7 @@ class ReconcilerLimitsTest {
   void executorThatStillRuns_keepsItsRuntimeFromAsking() throws Exception {
     WorkContract<String, String> definition =
         Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkId[] work = new WorkId[1];
+    UUID[] work = new UUID[1];
     CountDownLatch maySend = new CountDownLatch(1);
     WorkerBuilder worker =
         store
@@ -151,8 +150,8 @@ class ReconcilerLimitsTest {
     for (int i = 0; i < 30; i++) {
       inDoubt(worker, definition);
     }
-    ScopeId quiet = ScopeId.of("tenant-b");
-    WorkId work = store.enqueue(quiet, definition, request -> request);
+    String quiet = "tenant-b";
+    UUID work = store.enqueue(quiet, definition, request -> request);
     worker.run(PASS);
     makeDue(work);
 
@@ -176,8 +175,8 @@ class ReconcilerLimitsTest {
   void lockedRow_isPassedOver() throws SQLException {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
-    WorkId locked = inDoubt(worker, definition);
-    WorkId free = inDoubt(worker, definition);
+    UUID locked = inDoubt(worker, definition);
+    UUID free = inDoubt(worker, definition);
     try (Connection rival = store.database.superuser().getConnection();
         Statement statement = rival.createStatement()) {
       rival.setAutoCommit(false);
@@ -193,7 +192,7 @@ class ReconcilerLimitsTest {
   void runtimeOfAnOldEpoch_movesNothing() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder old = runtime(definition, answering(Evidence.applied(null)));
-    WorkId work = inDoubt(old, definition);
+    UUID work = inDoubt(old, definition);
     store.rotateEpoch();
     String before = store.everythingOf(work);
 
@@ -205,7 +204,7 @@ class ReconcilerLimitsTest {
   @Test
   void releasedEpoch_isAskedAboutAgain() {
     WorkContract<String, String> definition = reconciled();
-    WorkId work = inDoubt(runtime(definition, hanging()), definition);
+    UUID work = inDoubt(runtime(definition, hanging()), definition);
     store.rotateEpoch();
     WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
     assertThat(worker.reconcile(PASS).asked()).isZero();
@@ -221,7 +220,7 @@ class ReconcilerLimitsTest {
   void executorThatThrowsWhatItMayNot_isSurvived() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder losing = runtime(definition, hanging());
-    WorkId work = inDoubt(losing, definition);
+    UUID work = inDoubt(losing, definition);
     WorkerBuilder worker =
         store
             .builder()
@@ -271,19 +270,19 @@ class ReconcilerLimitsTest {
     return store.builder().register(Body.executor(definition, LOSING, reconciler));
   }
 
-  private WorkId inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
-    WorkId work = // only the reconciler needs the short lease
+  private UUID inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+    UUID work = // only the reconciler needs the short lease
         store.enqueue(definition.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
     worker.run(PASS);
     makeDue(work);
     return work;
   }
 
-  private void makeDue(WorkId work) {
+  private void makeDue(UUID work) {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 
-  private static String hasSucceeded(WorkId work) {
+  private static String hasSucceeded(UUID work) {
     return "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'";
   }
 

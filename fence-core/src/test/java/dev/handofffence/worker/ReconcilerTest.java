@@ -15,7 +15,6 @@ import dev.handofffence.WorkReconciler;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.ReconciliationResult;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -55,7 +54,7 @@ class ReconcilerTest {
   void applied_endsAsSucceededWithTheResultThatTheProviderTold() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("no. 7"));
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     ReconciliationResult result = worker.reconcile(PASS);
 
@@ -76,7 +75,7 @@ class ReconcilerTest {
   void appliedWithoutAResult_endsAsSucceeded() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     worker.reconcile(PASS);
 
@@ -87,7 +86,7 @@ class ReconcilerTest {
   void notApplied_isTriedAgain() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     ReconciliationResult result = worker.reconcile(PASS);
 
@@ -105,7 +104,7 @@ class ReconcilerTest {
             ProviderSafety.RECONCILE_BEFORE_RETRY,
             RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     worker.reconcile(PASS);
 
@@ -116,7 +115,7 @@ class ReconcilerTest {
   void requestedCancellation_isCarriedOutWhenNothingHappened() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
     assertDone(store.cancellation().cancel(Store.SCOPE, work));
 
     worker.reconcile(PASS);
@@ -128,7 +127,7 @@ class ReconcilerTest {
   void undecided_changesNothingAndIsAskedAgainLater() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.unknown());
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
     assertThat(worker.reconcile(PASS).asked()).isZero();
@@ -148,7 +147,7 @@ class ReconcilerTest {
             (work, token) -> {
               throw new AssertionError("of the application");
             });
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
@@ -184,7 +183,7 @@ class ReconcilerTest {
   @Test
   void answer_isDroppedWhenSomebodyElseDecidedMeanwhile() {
     WorkContract<String, String> definition = reconciled();
-    WorkId[] work = new WorkId[1];
+    UUID[] work = new UUID[1];
     WorkerBuilder worker =
         runtime(
             definition,
@@ -217,7 +216,7 @@ class ReconcilerTest {
               return Evidence.applied(null);
             });
     WorkerBuilder second = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = inDoubt(first, definition);
+    UUID work = inDoubt(first, definition);
 
     Thread asker = new Thread(() -> first.reconcile(PASS));
     asker.start();
@@ -233,7 +232,7 @@ class ReconcilerTest {
   void leaseThatWasLost_isReconciledToo() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);
 
@@ -249,7 +248,7 @@ class ReconcilerTest {
   void workOfAnOlderEpoch_waitsForItsRelease() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
     store.change("dispatch", work, "epoch_no = 0");
 
     assertThat(worker.reconcile(PASS).asked()).isZero();
@@ -266,7 +265,7 @@ class ReconcilerTest {
         Store.definition(
             safety, RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     worker.run(PASS);
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
     makeDue(work);
@@ -280,7 +279,7 @@ class ReconcilerTest {
   void manualResolution_isNeverAskedAbout() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
     WorkerBuilder worker = store.worker(definition, LOSING);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     worker.run(PASS);
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
@@ -294,7 +293,7 @@ class ReconcilerTest {
   void contractWithoutReconciler_isNotDiscovered() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = store.worker(definition, LOSING);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     worker.run(PASS);
     makeDue(work);
 
@@ -319,7 +318,7 @@ class ReconcilerTest {
   void history_namesWhoDecided() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = inDoubt(worker, definition);
+    UUID work = inDoubt(worker, definition);
 
     worker.reconcile(PASS);
 
@@ -336,7 +335,7 @@ class ReconcilerTest {
   void first_isAskedWhenTheLostLeaseHadTimeToBeNoticed() {
     WorkContract<String, String> definition = reconciled();
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     worker.run(PASS);
 
     assertThat(
@@ -355,7 +354,7 @@ class ReconcilerTest {
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(1));
     WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
       Waits.until(
@@ -376,19 +375,19 @@ class ReconcilerTest {
   }
 
   /** Accepts a Work, runs it and makes it due to be asked about. */
-  private static WorkId inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
-    WorkId work = store.enqueue(definition);
+  private static UUID inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+    UUID work = store.enqueue(definition);
     worker.run(PASS);
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     makeDue(work);
     return work;
   }
 
-  private static void makeDue(WorkId work) {
+  private static void makeDue(UUID work) {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 
-  private static boolean isAskedAbout(WorkId work) {
+  private static boolean isAskedAbout(UUID work) {
     return store
         .database
         .queryValue(
@@ -396,7 +395,7 @@ class ReconcilerTest {
         .equals("1");
   }
 
-  private static String asked(WorkId work) {
+  private static String asked(UUID work) {
     return store.dispatch(work, "reconcile_count");
   }
 }

@@ -6,7 +6,6 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.List;
@@ -41,12 +40,12 @@ class RecoveryTest {
   void workThatMayBeRepeated_isSentAgainWithTheSameKey(ProviderSafety safety) {
     WorkContract<String, String> definition = Store.definition(safety);
     WorkerBuilder worker = runtime(definition);
-    WorkId work = lost(definition);
+    UUID work = lost(definition);
 
     WorkerFixture.until(() -> worker.run(RunLimits.of(8)).succeeded() == 1);
 
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
-    assertThat(sent).containsExactly(work.value());
+    assertThat(sent).containsExactly(work);
   }
 
   @ParameterizedTest
@@ -56,7 +55,7 @@ class RecoveryTest {
   })
   void otherWork_waitsForADecision(ProviderSafety safety, String state) {
     WorkContract<String, String> definition = Store.definition(safety);
-    WorkId work = lost(definition);
+    UUID work = lost(definition);
 
     assertThat(runtime(definition).run(RunLimits.of(8)).suspended()).isEqualTo(1);
 
@@ -65,8 +64,8 @@ class RecoveryTest {
     assertThat(sent).isEmpty();
   }
 
-  private static WorkId lost(WorkContract<String, String> definition) {
-    WorkId work = store.enqueue(definition);
+  private static UUID lost(WorkContract<String, String> definition) {
+    UUID work = store.enqueue(definition);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);
     return work;

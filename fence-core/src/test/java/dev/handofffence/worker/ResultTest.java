@@ -11,7 +11,6 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.UUID;
@@ -54,7 +53,7 @@ class ResultTest {
 
   @Test
   void promisedResultThatIsMissing_isAnUnknownOutcome() {
-    WorkId work = run(definition("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
+    UUID work = run(definition("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.history(work)).endsWith("suspended:result_missing");
@@ -63,7 +62,7 @@ class ResultTest {
   /** 250 MB of one once cost the thread that records reports its life. */
   @Test
   void resultThatIsTooLarge_isAnUnknownOutcome() {
-    WorkId work =
+    UUID work =
         run(
             definition("large", PayloadCodecs.text()),
             given -> WorkExit.succeeded("x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1)));
@@ -77,10 +76,10 @@ class ResultTest {
         "results." + name, PayloadCodecs.text(), result, ProviderSafety.MANUAL_RESOLUTION);
   }
 
-  private static <R> WorkId run(WorkContract<String, R> definition, Body<String, R> executor) {
+  private static <R> UUID run(WorkContract<String, R> definition, Body<String, R> executor) {
     WorkerBuilder worker = store.builder().register(Body.executor(definition, executor));
     String key = UUID.randomUUID().toString();
-    WorkId work = store.enqueue(new Request(Store.SCOPE, definition.request(key, "a note")));
+    UUID work = store.enqueue(new Request(Store.SCOPE, definition.request(key, "a note")));
     worker.run(RunLimits.of(1));
     return work;
   }

@@ -8,13 +8,13 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -33,7 +33,7 @@ class RollingDeploymentTest {
   private static Store store;
 
   /** Which worker ran each Work last, and with which payload. */
-  private final Map<WorkId, String> ran = new ConcurrentHashMap<>();
+  private final Map<UUID, String> ran = new ConcurrentHashMap<>();
 
   private WorkContract<String, String> first;
   private WorkContract<String, String> second;
@@ -60,7 +60,7 @@ class RollingDeploymentTest {
 
   @Test
   void oldWorker_isNotEvenShownWorkOfTheNewVersion() {
-    WorkId work = store.enqueue(second);
+    UUID work = store.enqueue(second);
 
     RunCounts result = oldWorker.run(RunLimits.of(8));
 
@@ -72,8 +72,8 @@ class RollingDeploymentTest {
 
   @Test
   void newWorker_runsBothVersions() {
-    WorkId older = store.enqueue(first);
-    WorkId newer = store.enqueue(second);
+    UUID older = store.enqueue(first);
+    UUID newer = store.enqueue(second);
 
     assertThat(newWorker.run(RunLimits.of(8)).succeeded()).isEqualTo(2);
 
@@ -85,8 +85,8 @@ class RollingDeploymentTest {
     try (Worker old = oldWorker.options(WorkerFixture.quick().build()).start();
         Worker replacement = newWorker.options(WorkerFixture.quick().build()).start()) {
       for (int i = 0; i < 20; i++) {
-        WorkId older = store.enqueue(first);
-        WorkId newer = store.enqueue(second);
+        UUID older = store.enqueue(first);
+        UUID newer = store.enqueue(second);
         WorkerFixture.untilSucceeded(store, older);
         WorkerFixture.untilSucceeded(store, newer);
         assertThat(ran.get(older)).isIn("old worker, a note", "new worker, upgraded");
@@ -104,7 +104,7 @@ class RollingDeploymentTest {
         store
             .builder()
             .register(Body.executor(first, work -> WorkExit.retryBeforeEffect("stopping")));
-    WorkId work = store.enqueue(first);
+    UUID work = store.enqueue(first);
     assertThat(failing.run(RunLimits.of(1)).retried()).isEqualTo(1);
 
     Awaitility.await()
@@ -118,11 +118,11 @@ class RollingDeploymentTest {
   @Test
   void floodOfOneVersion_doesNotHideTheOther() {
     WorkRows.of(store.database, first)
-        .in("'flood'")
+        .inScopes("'flood'")
         .due("now() - interval '1 hour'")
         .priority(9)
         .write(500);
-    WorkId newer = store.enqueue(second);
+    UUID newer = store.enqueue(second);
 
     newWorker.run(RunLimits.of(16));
 
@@ -131,7 +131,7 @@ class RollingDeploymentTest {
 
   private Body<String, String> executors(String name) {
     return work -> {
-      ran.put(new WorkId(work.id()), name + ", " + work.payload());
+      ran.put(work.id(), name + ", " + work.payload());
       return WorkExit.succeeded("sent");
     };
   }

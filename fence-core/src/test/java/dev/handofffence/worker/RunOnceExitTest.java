@@ -8,12 +8,12 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,7 +47,7 @@ class RunOnceExitTest {
               seen.add(work);
               return WorkExit.succeeded("sent");
             });
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     RunCounts result = worker.run(RunLimits.of(32));
 
@@ -88,7 +88,7 @@ class RunOnceExitTest {
       ProviderSafety safety, String exit, String state, String permit, String event) {
     WorkContract<String, String> definition = Store.definition(safety);
     WorkerBuilder worker = store.worker(definition, executor(exit));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     worker.run(RunLimits.of(1));
 

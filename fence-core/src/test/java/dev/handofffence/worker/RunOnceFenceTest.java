@@ -12,12 +12,12 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,7 +46,7 @@ class RunOnceFenceTest {
   @Test
   void fence_preparesInsideTheExecutorAlone() throws SQLException {
     application.authorize("sent");
-    WorkId work =
+    UUID work =
         run(
             (fence, given) -> {
               HandoffResult handoff = handOff(fence, "sent").orElseThrow();
@@ -76,20 +76,20 @@ class RunOnceFenceTest {
   }
 
   private interface Use {
-    void of(HandoffFence fence, WorkId work) throws Exception;
+    void of(HandoffFence fence, UUID work) throws Exception;
   }
 
-  private WorkId run(Use use, String note) {
+  private UUID run(Use use, String note) {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker =
         store.worker(
             definition,
             work -> {
               fences.add(work.fence());
-              use.of(work.fence(), new WorkId(work.id()));
+              use.of(work.fence(), work.id());
               return WorkExit.succeeded(note);
             });
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     worker.run(RunLimits.of(1));
     return work;
   }

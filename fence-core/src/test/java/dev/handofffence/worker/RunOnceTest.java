@@ -14,8 +14,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -23,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -84,17 +83,17 @@ class RunOnceTest {
   @Test
   void pass_runsManyScopesTogether() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Set<ScopeId> seen = ConcurrentHashMap.newKeySet();
+    Set<String> seen = ConcurrentHashMap.newKeySet();
     WorkerBuilder worker =
         store.worker(
             definition,
             work -> {
-              seen.add(ScopeId.of(work.scope()));
+              seen.add(work.scope());
               return work.attempt() == 1
                   ? WorkExit.retryBeforeEffect("busy")
                   : WorkExit.succeeded("sent");
             });
-    List<ScopeId> scopes = IntStream.range(0, 12).mapToObj(n -> ScopeId.of("many-" + n)).toList();
+    List<String> scopes = IntStream.range(0, 12).mapToObj(n -> "many-" + n).toList();
     scopes.forEach(s -> store.enqueue(s, definition, UnaryOperator.identity()));
     scopes.forEach(s -> store.enqueue(s, definition, UnaryOperator.identity()));
 
@@ -115,7 +114,7 @@ class RunOnceTest {
   @Test
   void higherPriority_goesFirst() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    List<WorkId> order = new CopyOnWriteArrayList<>();
+    List<UUID> order = new CopyOnWriteArrayList<>();
     WorkerBuilder worker =
         store
             .builder()
@@ -124,12 +123,12 @@ class RunOnceTest {
                 Body.executor(
                     definition,
                     work -> {
-                      order.add(new WorkId(work.id()));
+                      order.add(work.id());
                       return WorkExit.succeeded("sent");
                     }));
-    WorkId last = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
-    WorkId middle = store.enqueue(Store.SCOPE, definition, r -> r.priority(5));
-    WorkId first = store.enqueue(Store.SCOPE, definition, r -> r.priority(9));
+    UUID last = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
+    UUID middle = store.enqueue(Store.SCOPE, definition, r -> r.priority(5));
+    UUID first = store.enqueue(Store.SCOPE, definition, r -> r.priority(9));
 
     worker.run(RunLimits.of(100));
 
@@ -181,7 +180,7 @@ class RunOnceTest {
             definition,
             work -> {
               if (leftOpen.isEmpty()) {
-                leftOpen.add(lock(new WorkId(work.id())));
+                leftOpen.add(lock(work.id()));
               }
               return WorkExit.succeeded("sent");
             });
@@ -206,7 +205,7 @@ class RunOnceTest {
             task -> {
               throw new IllegalStateException("shut down");
             });
-    WorkId work = accept(definition, 1).get(0);
+    UUID work = accept(definition, 1).get(0);
 
     assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
 
@@ -223,7 +222,7 @@ class RunOnceTest {
             task -> {
               throw new OutOfMemoryError("unable to create native thread");
             });
-    List<WorkId> works = accept(definition, 3);
+    List<UUID> works = accept(definition, 3);
 
     assertThat(worker.run(RunLimits.of(3)).retried()).isEqualTo(3);
 
@@ -245,7 +244,7 @@ class RunOnceTest {
               task.run();
               throw new IllegalStateException("afterwards");
             });
-    WorkId work = accept(definition, 1).get(0);
+    UUID work = accept(definition, 1).get(0);
 
     assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
 
@@ -268,7 +267,7 @@ class RunOnceTest {
                   throw new RejectedExecutionException();
                 })
             .register(Body.executor(definition, SENDS));
-    WorkId work = accept(definition, 1).get(0);
+    UUID work = accept(definition, 1).get(0);
 
     RunCounts result = worker.run(RunLimits.of(1));
 
@@ -282,7 +281,7 @@ class RunOnceTest {
   void workOfAnotherEpoch_isLeftForItsRelease() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkerBuilder worker = store.worker(definition, SENDS);
-    WorkId work = accept(definition, 1).get(0);
+    UUID work = accept(definition, 1).get(0);
     store.change("dispatch", work, "epoch_no = 0");
 
     assertThat(worker.run(RunLimits.of(8)).claimed()).isZero();
@@ -296,7 +295,7 @@ class RunOnceTest {
             .timeout(Duration.ofHours(1))
             .leaseDuration(Duration.ofSeconds(30));
     WorkerBuilder worker = store.worker(definition, work -> WorkExit.retryBeforeEffect("refused"));
-    WorkId work = accept(definition, 1).get(0);
+    UUID work = accept(definition, 1).get(0);
 
     assertThat(worker.run(RunLimits.of(8)).finished()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("failed");
@@ -324,11 +323,11 @@ class RunOnceTest {
         .hasMessageContaining("PostgreSQL JDBC URL");
   }
 
-  private static List<WorkId> accept(WorkContract<String, String> definition, int works) {
+  private static List<UUID> accept(WorkContract<String, String> definition, int works) {
     return IntStream.range(0, works).mapToObj(n -> store.enqueue(definition)).toList();
   }
 
-  private static CallerSession lock(WorkId work) throws SQLException {
+  private static CallerSession lock(UUID work) throws SQLException {
     CallerSession session = CallerSession.open(store.database);
     session.execute(
         "SELECT set_config('durable.scopes', '{' || durable.scope_key('tenant-a') || '}', true)");

@@ -15,7 +15,6 @@ import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -57,7 +56,7 @@ class RunOnceTokenTest {
         return awaitEnd(given.cancellation());
       };
   private WorkerBuilder worker;
-  private WorkId work;
+  private UUID work;
 
   @BeforeAll
   static void open() {

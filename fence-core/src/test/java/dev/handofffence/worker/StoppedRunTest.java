@@ -15,7 +15,6 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.RunCounts;
 import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -49,7 +48,7 @@ class StoppedRunTest {
         return WorkExit.succeeded("sent");
       };
   private Store store;
-  private WorkId work;
+  private UUID work;
 
   @BeforeEach
   void open() {
@@ -198,7 +197,7 @@ class StoppedRunTest {
                     definition,
                     given -> {
                       mostTogether.accumulateAndGet(together.incrementAndGet(), Math::max);
-                      if (new WorkId(given.id()).equals(work)) {
+                      if (given.id().equals(work)) {
                         killSessions();
                         killed.countDown();
                         go.await();
@@ -227,7 +226,7 @@ class StoppedRunTest {
     assertThat(mostTogether).hasValue(2);
   }
 
-  private List<WorkId> accept(int works) {
+  private List<UUID> accept(int works) {
     return IntStream.range(0, works).mapToObj(n -> store.enqueue(definition)).toList();
   }
 

@@ -15,7 +15,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.HostOptions;
@@ -62,7 +61,7 @@ class StuckCallTest {
     WorkContract<String, String> definition =
         WorkContract.of(
             "notes.hang", new HangingText(), PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
-    List<WorkId> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
+    List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
     WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
     try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.until(() -> works.stream().filter(this::hasSucceeded).count() == 7);
@@ -74,7 +73,7 @@ class StuckCallTest {
   @Test
   void callThatDoesNotReturn_isNotRepeatedInItsProcess() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     WorkerBuilder worker =
         store.builder().concurrency(2).register(Body.executor(definition, deaf()));
     try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
@@ -99,7 +98,7 @@ class StuckCallTest {
   @Test
   void hostThatHasLostAllPlaces_isStale() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     WorkerBuilder worker =
         store.builder().concurrency(1).register(Body.executor(definition, deaf()));
     try (DefaultWorker host = worker.options(soonStale()).start()) {
@@ -116,7 +115,7 @@ class StuckCallTest {
   @Test
   void executorServiceThatRunsNothing_costsItsPlaceAndNotTheWork() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.MANUAL_RESOLUTION);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     Queue<Runnable> unheard = new ConcurrentLinkedQueue<>();
     WorkerBuilder deaf = store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
     try (DefaultWorker host = deaf.threadPool(unheard::add).options(soonStale()).start()) {
@@ -143,7 +142,7 @@ class StuckCallTest {
           }
           return WorkExit.succeeded("sent");
         };
-    List<WorkId> works = List.of(store.enqueue(definition), store.enqueue(definition));
+    List<UUID> works = List.of(store.enqueue(definition), store.enqueue(definition));
     WorkerBuilder worker = store.worker(definition, failing).concurrency(1);
     PrintStream log = System.err;
     try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
@@ -159,7 +158,7 @@ class StuckCallTest {
   @Test
   void executorServiceAndLogThatFail_costNoPlace() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    List<WorkId> works = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
+    List<UUID> works = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
     Executor threads = Threads.pool("test");
     WorkerBuilder worker =
         store
@@ -200,7 +199,7 @@ class StuckCallTest {
   @Test
   void hostThatHasStopped_renewsNoLease() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     DefaultWorker host =
         store
             .builder()
@@ -242,7 +241,7 @@ class StuckCallTest {
                       }
                       return Evidence.applied("found");
                     }));
-    List<WorkId> works = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
+    List<UUID> works = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
     worker.run(RunLimits.of(3));
     works.forEach(
         work ->
@@ -260,20 +259,20 @@ class StuckCallTest {
   @Test
   void listenerThatDoesNotReturn_isSeenAndHoldsUpNoOtherEnd() {
     HangingListener executor = new HangingListener();
-    WorkId first = store.enqueue(executor.contract());
+    UUID first = store.enqueue(executor.contract());
     HostOptions options = WorkerFixture.quick().staleAfter(Duration.ofMillis(100)).build();
     try (DefaultWorker host = store.builder().register(executor).options(options).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
-      WorkId second = store.enqueue(executor.contract());
+      UUID second = store.enqueue(executor.contract());
 
-      WorkerFixture.until(() -> executor.told.contains(second.value()));
+      WorkerFixture.until(() -> executor.told.contains(second));
 
       Optional<String> observed = Optional.of("1 listeners do not return");
       WorkerFixture.until(() -> host.health().detail().equals(observed));
       assertThat(hasSucceeded(first)).isTrue();
       mayReturn.countDown();
       WorkerFixture.until(() -> host.health().problem().isEmpty());
-      WorkerFixture.until(() -> executor.told.contains(first.value()));
+      WorkerFixture.until(() -> executor.told.contains(first));
     }
   }
 
@@ -319,7 +318,7 @@ class StuckCallTest {
   @Test
   void hostWhosePlacesWereLostJustNow_isNotStale() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     WorkerBuilder worker =
         store.builder().concurrency(1).register(Body.executor(definition, deaf()));
     HostOptions patient = WorkerFixture.quick().staleAfter(Duration.ofHours(1)).build();
@@ -365,7 +364,7 @@ class StuckCallTest {
     }
   }
 
-  private boolean hasSucceeded(WorkId work) {
+  private boolean hasSucceeded(UUID work) {
     return store.state(work).equals("succeeded");
   }
 }

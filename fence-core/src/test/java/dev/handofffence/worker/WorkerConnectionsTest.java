@@ -12,7 +12,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -20,6 +19,7 @@ import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class WorkerConnectionsTest {
   /** They were once opened when first needed: ten seconds into the first long attempt. */
   @Test
   void hostThatLacksAConnection_takesNothing() throws Exception {
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     try (HikariDataSource pool = pool(5)) {
       List<Connection> taken = List.of(connect(pool), connect(pool));
       try (Worker host = runtime(pool, 1).options(WorkerFixture.quick().build()).start()) {
@@ -61,7 +61,7 @@ class WorkerConnectionsTest {
     WorkerFixture.Held held = new WorkerFixture.Held();
     WorkContract<String, String> brief =
         WorkerFixture.brief(ProviderSafety.PROVIDER_KEYED).leaseDuration(Duration.ofSeconds(10));
-    WorkId work = store.enqueue(brief);
+    UUID work = store.enqueue(brief);
     try (HikariDataSource pool = pool(5)) {
       WorkerBuilder worker = store.builder(pool).register(Body.executor(brief, held.executors()));
       try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {

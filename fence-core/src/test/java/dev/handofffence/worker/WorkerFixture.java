@@ -6,9 +6,9 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
@@ -93,7 +93,7 @@ final class WorkerFixture {
     until(() -> condition.test(host.health()));
   }
 
-  static void untilSucceeded(Store store, WorkId work) {
+  static void untilSucceeded(Store store, UUID work) {
     until(() -> store.state(work).equals("succeeded"));
   }
 

@@ -13,7 +13,6 @@ import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.SQLException;
@@ -78,7 +77,7 @@ class WorkerHealthTest {
         Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
 
       WorkerFixture.untilHealth(
           host,
@@ -100,7 +99,7 @@ class WorkerHealthTest {
                 .start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
 
       WorkerFixture.untilHealth(
           host,
@@ -197,7 +196,7 @@ class WorkerHealthTest {
 
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
       assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
-      WorkId work = acceptIn(next);
+      UUID work = acceptIn(next);
       try (Worker successor = fresh.options(WorkerFixture.quick().build()).start()) {
         WorkerFixture.untilSucceeded(store, work);
         assertThat(successor.health().isHealthy()).isTrue();
@@ -309,7 +308,7 @@ class WorkerHealthTest {
           "UPDATE durable.worker SET incarnation = gen_random_uuid(), heartbeat_at = clock_timestamp() + interval '1 hour'");
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
 
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
       assertThat(store.state(work)).isEqualTo("ready");
       store.database.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
 
@@ -321,12 +320,11 @@ class WorkerHealthTest {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
-  private WorkId acceptIn(UUID epoch) {
+  private UUID acceptIn(UUID epoch) {
     StoreIdentity identity = StoreIdentity.of(store.identity().storeId(), epoch);
     Enqueuer acceptance =
         new Enqueuer(identity, store.database.runtime(), EnqueueLimits.standard(), true);
-    return new WorkId(
-        acceptance.enqueue(Store.request(definition, Store.SCOPE)).orElseThrow().workId());
+    return acceptance.enqueue(Store.request(definition, Store.SCOPE)).orElseThrow().workId();
   }
 
   private void rotateTo(UUID next) {

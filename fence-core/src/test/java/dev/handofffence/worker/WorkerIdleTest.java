@@ -5,9 +5,9 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.WorkerBuilder;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,7 +55,7 @@ class WorkerIdleTest {
       gate.execute("SELECT pg_advisory_xact_lock(42)");
       try (Worker host = runtime().options(lazy().build()).start()) {
         Waits.untilWaiting(store.database, 1);
-        WorkId work = store.enqueue(definition);
+        UUID work = store.enqueue(definition);
         gate.commit();
 
         WorkerFixture.untilSucceeded(store, work);
@@ -72,8 +72,8 @@ class WorkerIdleTest {
 
     try (Worker host = worker.options(lazy().build()).start()) {
       WorkerFixture.untilIdle(store);
-      WorkId first = store.enqueue(definition);
-      WorkId second = store.enqueue(definition);
+      UUID first = store.enqueue(definition);
+      UUID second = store.enqueue(definition);
       WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
       held.mayEnd.countDown();
 
@@ -126,7 +126,7 @@ class WorkerIdleTest {
           () ->
               WorkerFixture.isTrue(
                   store, "SELECT bool_and(idle_until < now()) FROM durable.worker"));
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
       other.commit();
 
       WorkerFixture.untilSucceeded(store, work);

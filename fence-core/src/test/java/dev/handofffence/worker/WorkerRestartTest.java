@@ -17,7 +17,6 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.PostgresServer;
@@ -125,7 +124,7 @@ class WorkerRestartTest {
   }
 
   private static Request request(int number) {
-    return new Request(ScopeId.of("tenant-" + number % 5), SEND.request("key-" + number, "a note"));
+    return new Request("tenant-" + number % 5, SEND.request("key-" + number, "a note"));
   }
 
   private WorkerBuilder runtime() {

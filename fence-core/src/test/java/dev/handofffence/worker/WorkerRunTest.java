@@ -9,11 +9,11 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -37,11 +37,11 @@ class WorkerRunTest {
   @Test
   void host_runsWhatWasAcceptedBeforeAndWhatComesLater() {
     WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
-    WorkId before = store.enqueue(definition);
+    UUID before = store.enqueue(definition);
 
     try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.untilSucceeded(store, before);
-      List<WorkId> later = IntStream.range(0, 50).mapToObj(i -> store.enqueue(definition)).toList();
+      List<UUID> later = IntStream.range(0, 50).mapToObj(i -> store.enqueue(definition)).toList();
       later.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.untilHealthy(host);
     }
@@ -56,7 +56,7 @@ class WorkerRunTest {
                 work.attempt() < 3
                     ? WorkExit.retryBeforeEffect("busy")
                     : WorkExit.succeeded("sent"));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
 
     try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.untilSucceeded(store, work);
@@ -74,7 +74,7 @@ class WorkerRunTest {
             .builder()
             .register(Body.executor(definition, WorkerFixture.succeeding()))
             .register(Body.executor(slow, held.executors()));
-    WorkId running = store.enqueue(slow);
+    UUID running = store.enqueue(slow);
 
     try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
       WorkerFixture.until(() -> held.running.getCount() == 0);

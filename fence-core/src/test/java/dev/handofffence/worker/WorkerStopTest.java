@@ -7,10 +7,10 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.DefaultWorker;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,12 +43,12 @@ class WorkerStopTest {
   @Test
   void drain_letsRunningAttemptsEndAndTakesNoMore() {
     WorkerBuilder worker = runtime();
-    WorkId running = store.enqueue(definition);
+    UUID running = store.enqueue(definition);
     DefaultWorker host = startRunning(worker);
 
     assertThat(host.drain(SHORT)).isFalse();
     assertThat(host.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
-    WorkId late = store.enqueue(definition);
+    UUID late = store.enqueue(definition);
     held.mayEnd.countDown();
 
     assertThat(host.drain(WorkerFixture.PATIENCE)).isTrue();
@@ -64,7 +64,7 @@ class WorkerStopTest {
   @Test
   void stopNow_firesTheTokens() {
     WorkerBuilder worker = runtime();
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     DefaultWorker host = startRunning(worker);
 
     assertThat(host.stopNow(WorkerFixture.PATIENCE)).isTrue();
@@ -77,7 +77,7 @@ class WorkerStopTest {
   void stopNow_abandonsAnAttemptThatIsDeafToItsToken() {
     WorkerBuilder worker =
         store.builder().register(Body.executor(definition, held.deafExecutors()));
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     DefaultWorker host = startRunning(worker);
 
     assertThat(host.stopNow(SHORT)).isFalse();
@@ -91,7 +91,7 @@ class WorkerStopTest {
   @Test
   void close_drainsFirstAndThenStopsNow() {
     WorkerBuilder worker = runtime();
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     DefaultWorker host = worker.options(WorkerFixture.quick().drainTimeout(SHORT).build()).start();
     WorkerFixture.until(() -> held.running.getCount() == 0);
 
@@ -105,7 +105,7 @@ class WorkerStopTest {
   @Test
   void close_keepsAnInterruptAndIsNotCutShortByIt() {
     WorkerBuilder worker = runtime();
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     DefaultWorker host = startRunning(worker);
     CompletableFuture<Boolean> interrupted =
         Background.supply(
@@ -165,7 +165,7 @@ class WorkerStopTest {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       store.database.execute("UPDATE durable.worker SET drain_requested_at = clock_timestamp()");
       WorkerFixture.untilState(host, WorkerHealth.State.DRAINING);
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
       String heartbeat = heartbeat();
       WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // it lives, and has looked again
       assertThat(store.state(work)).isEqualTo("ready");

@@ -8,12 +8,12 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.worker.HostOptions;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -79,7 +79,7 @@ class WorkerWakeTest {
           store.enqueuer().enqueue(caller, Store.request(definition, Store.SCOPE)).orElseThrow();
       caller.commit();
 
-      WorkerFixture.untilSucceeded(store, new WorkId(accepted.workId()));
+      WorkerFixture.untilSucceeded(store, accepted.workId());
       WorkerFixture.untilHealthy(host);
     }
   }
@@ -124,7 +124,7 @@ class WorkerWakeTest {
       killListener();
       WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
 
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
       assertThat(store.state(work)).isEqualTo("ready");
 
       connections.open();
@@ -146,7 +146,7 @@ class WorkerWakeTest {
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
       WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
-      WorkId work = store.enqueue(definition);
+      UUID work = store.enqueue(definition);
       connections.open();
 
       WorkerFixture.untilSucceeded(store, work);

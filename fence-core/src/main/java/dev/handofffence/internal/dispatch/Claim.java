@@ -1,7 +1,5 @@
 package dev.handofffence.internal.dispatch;
 
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -14,12 +12,7 @@ import java.util.UUID;
  * @param attempt number of the attempt; one that does not count is given out again
  */
 public record Claim(
-    ScopeId scope,
-    long scopeKey,
-    WorkId workId,
-    int leaseGeneration,
-    int attempt,
-    UUID leaseOwner) {
+    String scope, long scopeKey, UUID workId, int leaseGeneration, int attempt, UUID leaseOwner) {
 
   /** Refuses missing values. */
   public Claim {

@@ -8,7 +8,6 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -154,8 +153,6 @@ public final class DispatchPoller {
         .map(
             row ->
                 new LostLease(
-                    row.get(0, Long.class),
-                    new WorkId(row.get(1, UUID.class)),
-                    row.get(2, Integer.class)));
+                    row.get(0, Long.class), row.get(1, UUID.class), row.get(2, Integer.class)));
   }
 }

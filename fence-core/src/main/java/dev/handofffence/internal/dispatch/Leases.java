@@ -12,11 +12,10 @@ import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -59,7 +58,7 @@ public final class Leases {
   private final UUID owner;
 
   /** A scope keeps its name for ever, so each is read once, until there are too many. */
-  private final Map<Long, ScopeId> names = new ConcurrentHashMap<>();
+  private final Map<Long, String> names = new ConcurrentHashMap<>();
 
   /**
    * Makes the leases of a worker.
@@ -87,7 +86,7 @@ public final class Leases {
     long[] scopes = new long[lanes.size()];
     int[] ranks = new int[lanes.size()];
     double[] reached = new double[lanes.size()];
-    Map<Long, ScopeId> known = new HashMap<>();
+    Map<Long, String> known = new HashMap<>();
     for (int i = 0; i < contracts.length; i++) {
       Partition lane = lanes.get(i).partition();
       contracts[i] = lane.contractKey();
@@ -122,12 +121,12 @@ public final class Leases {
     return taken;
   }
 
-  private void name(ResultSet rows, Map<Long, ScopeId> known) throws SQLException {
+  private void name(ResultSet rows, Map<Long, String> known) throws SQLException {
     if (names.size() > MOST_NAMES) {
       names.clear();
     }
     while (rows.next()) {
-      ScopeId scope = ScopeId.of(rows.getString(2));
+      String scope = Identifiers.check("scope id", rows.getString(2));
       known.put(rows.getLong(1), scope);
       names.put(rows.getLong(1), scope);
     }
@@ -135,10 +134,7 @@ public final class Leases {
 
   /** Columns by their places in {@link ClaimSql#CLAIM}. */
   private void read(
-      ResultSet rows,
-      List<PartitionCursor> lanes,
-      Map<Long, ScopeId> known,
-      List<ClaimedWork> taken)
+      ResultSet rows, List<PartitionCursor> lanes, Map<Long, String> known, List<ClaimedWork> taken)
       throws SQLException {
     while (rows.next()) {
       long scopeKey = rows.getLong(1);
@@ -146,7 +142,7 @@ public final class Leases {
           new Claim(
               Objects.requireNonNull(known.get(scopeKey)),
               scopeKey,
-              new WorkId(rows.getObject(2, UUID.class)),
+              rows.getObject(2, UUID.class),
               rows.getInt(3),
               rows.getInt(4),
               owner);
@@ -203,7 +199,7 @@ public final class Leases {
     return PreambleSql.binds(store, scopeKeys)
         .set("owner", owner)
         .set("scope_keys", scopeKeys)
-        .set("work_ids", uuids(claims, claim -> claim.workId().value()))
+        .set("work_ids", uuids(claims, claim -> claim.workId()))
         .set("generations", ints(claims, Claim::leaseGeneration));
   }
 
@@ -267,7 +263,7 @@ public final class Leases {
     Binds bindSucceeded(Binds binds) {
       return binds
           .set("succeeded_scopes", longs(reports, report -> report.claim().scopeKey()))
-          .set("succeeded_works", uuids(reports, report -> report.claim().workId().value()))
+          .set("succeeded_works", uuids(reports, report -> report.claim().workId()))
           .set("succeeded_generations", ints(reports, report -> report.claim().leaseGeneration()))
           .set("succeeded_results", bytes(reports, AttemptOutcome::result));
     }
@@ -275,7 +271,7 @@ public final class Leases {
     Binds bind(Binds binds) {
       return binds
           .set("scope_keys", longs(reports, report -> report.claim().scopeKey()))
-          .set("work_ids", uuids(reports, report -> report.claim().workId().value()))
+          .set("work_ids", uuids(reports, report -> report.claim().workId()))
           .set("generations", ints(reports, report -> report.claim().leaseGeneration()))
           .set("exits", texts(reports, report -> report.exit().text()))
           .set("codes", texts(reports, AttemptOutcome::code))
@@ -313,7 +309,7 @@ public final class Leases {
     Claim claim = report.claim();
     binds
         .set(LateSql.SCOPE_KEY, claim.scopeKey())
-        .set(LateSql.WORK_ID, claim.workId().value())
+        .set(LateSql.WORK_ID, claim.workId())
         .set(LateSql.GENERATION, claim.leaseGeneration())
         .set(LateSql.TOLD, told(report.exit()))
         .set(LateSql.CODE, Objects.requireNonNullElse(report.code(), ""));

@@ -40,7 +40,7 @@ public final class LostLeases {
     Binds binds =
         PreambleSql.binds(store, scopeKeys)
             .set("scope_keys", scopeKeys)
-            .set("work_ids", uuids(leases, lease -> lease.workId().value()))
+            .set("work_ids", uuids(leases, lease -> lease.workId()))
             .set("generations", ints(leases, LostLease::leaseGeneration));
     @Nullable NextState[] settled = new NextState[leases.size()];
     new RoundTrip()

@@ -178,7 +178,7 @@ final class HandoffRowsSql {
   static Binds keys(Claim claim) {
     return new Binds()
         .set("scope_key", claim.scopeKey())
-        .set("work_id", claim.workId().value())
+        .set("work_id", claim.workId())
         .set("lease_generation", claim.leaseGeneration());
   }
 

@@ -82,7 +82,7 @@ final class TransactionOutcomeSql {
         new Binds()
             .set("scopes", "{" + scopeKey + "}")
             .set("scope_key", scopeKey)
-            .set("work_id", transaction.workId().value())
+            .set("work_id", transaction.workId())
             .set("lease_generation", transaction.leaseGeneration())
             .set("transaction_id", Long.toUnsignedString(transaction.value()))
             .set("handoff_id", Long.toUnsignedString(handoffId(transaction)));

@@ -7,26 +7,26 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
+import dev.handofffence.internal.store.Identifiers;
 import java.util.Map;
+import java.util.UUID;
 
 /** A suspended Work that was taken to ask its provider about. */
 public final class AmbiguousWork {
 
-  private final WorkId workId;
+  private final UUID workId;
   private final Row row;
 
-  AmbiguousWork(WorkId workId, Row row) {
+  AmbiguousWork(UUID workId, Row row) {
     this.workId = workId;
     this.row = row;
   }
 
-  public ScopeId scope() {
-    return ScopeId.of(row.get(SCOPE.SCOPE_ID));
+  public String scope() {
+    return Identifiers.check("scope id", row.get(SCOPE.SCOPE_ID));
   }
 
-  public WorkId workId() {
+  public UUID workId() {
     return workId;
   }
 

@@ -2,7 +2,7 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
@@ -64,7 +64,12 @@ final class BulkCommand {
     Map<UUID, OptionalLong> revisions =
         works.stream().collect(Collectors.toMap(WorkView::workId, this::revision));
     CommandBatch decisions =
-        new CommandBatch(store, proposal, decision, ScopeId.of(works.get(0).scope()), revisions);
+        new CommandBatch(
+            store,
+            proposal,
+            decision,
+            Identifiers.check("scope id", works.get(0).scope()),
+            revisions);
     return isDry ? decisions.tryOut(login) : decisions.carryOut(login);
   }
 

@@ -6,9 +6,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SqlFailure;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.operator.CommandResult;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -40,12 +38,12 @@ public final class Cancellation {
    *
    * @throws dev.handofffence.FenceException DUR118 when the Work stays locked
    */
-  public CommandResult cancel(ScopeId scope, WorkId work) {
+  public CommandResult cancel(String scope, UUID work) {
     return decisions(scope, work).carryOut(runtime);
   }
 
   /** Does the same in the caller's transaction. */
-  public CommandResult cancel(Connection transaction, ScopeId scope, WorkId work) {
+  public CommandResult cancel(Connection transaction, String scope, UUID work) {
     CallersTransaction.require(transaction);
     return Refusable.run(
         () -> {
@@ -60,13 +58,13 @@ public final class Cancellation {
         });
   }
 
-  private CommandBatch decisions(ScopeId scope, WorkId work) {
+  private CommandBatch decisions(String scope, UUID work) {
     WhoAndWhy decision =
         WhoAndWhy.because("cancelled by the application")
             .actor("application")
             .commandId(UUID.randomUUID().toString());
     return new CommandBatch(
-        store, Proposal.cancel(), decision, scope, Map.of(work.value(), OptionalLong.empty()));
+        store, Proposal.cancel(), decision, scope, Map.of(work, OptionalLong.empty()));
   }
 
   private static Tally inSavepoint(Connection transaction, CommandBatch decisions)

@@ -2,7 +2,6 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.store.CanonicalDigest;
-import dev.handofffence.internal.store.ScopeId;
 import java.security.MessageDigest;
 import java.util.Collection;
 import java.util.UUID;
@@ -16,7 +15,7 @@ final class Command {
   private static final String PURPOSE = "handoff-fence-command-1";
 
   private final CommandKind kind;
-  private final ScopeId scope;
+  private final String scope;
   private final WhoAndWhy decision;
   private final byte[] fingerprint;
 
@@ -26,7 +25,7 @@ final class Command {
    * @param decision a complete one
    * @param content everything that is asked for beside the kind
    */
-  Command(CommandKind kind, ScopeId scope, WhoAndWhy decision, String content) {
+  Command(CommandKind kind, String scope, WhoAndWhy decision, String content) {
     this.kind = kind;
     this.scope = scope;
     this.decision = decision;

@@ -12,7 +12,6 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -46,7 +45,7 @@ final class CommandBatch {
       StoreIdentity store,
       Proposal proposal,
       WhoAndWhy decision,
-      ScopeId scope,
+      String scope,
       Map<UUID, OptionalLong> works) {
     this.store = store;
     this.proposal = proposal;

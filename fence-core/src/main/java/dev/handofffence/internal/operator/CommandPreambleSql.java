@@ -9,7 +9,6 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.UUID;
@@ -40,7 +39,7 @@ final class CommandPreambleSql {
 
   private CommandPreambleSql() {}
 
-  static Binds scope(ScopeId scope) {
+  static Binds scope(String scope) {
     return new Binds().set("scope_key", ScopeKey.of(scope));
   }
 }

@@ -1,8 +1,7 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.store.IdempotencyKey;
-import dev.handofffence.internal.store.ScopeId;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.UUID;
@@ -14,7 +13,7 @@ public record Filter(
     @Nullable WorkState state,
     @Nullable UUID id,
     @Nullable Long revision,
-    @Nullable ScopeId tenant,
+    @Nullable String tenant,
     @Nullable String contractName,
     @Nullable String codeOrReason,
     @Nullable Instant changedSince)
@@ -25,7 +24,7 @@ public record Filter(
 
   @Override
   public Filter withKey(String wanted) {
-    String checked = IdempotencyKey.of(wanted).value();
+    String checked = Identifiers.check("idempotency key", wanted);
     return new Filter(
         checked, state, id, revision, tenant, contractName, codeOrReason, changedSince);
   }
@@ -48,7 +47,7 @@ public record Filter(
 
   @Override
   public Filter withScope(String scope) {
-    ScopeId wanted = ScopeId.of(scope);
+    String wanted = Identifiers.check("scope id", scope);
     return new Filter(key, state, id, revision, wanted, contractName, codeOrReason, changedSince);
   }
 

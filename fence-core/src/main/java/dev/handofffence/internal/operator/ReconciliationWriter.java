@@ -50,7 +50,7 @@ public final class ReconciliationWriter {
             proposal,
             decision,
             work.scope(),
-            Map.of(work.workId().value(), OptionalLong.of(work.revision())))
+            Map.of(work.workId(), OptionalLong.of(work.revision())))
         .carryOut(runtime);
   }
 }

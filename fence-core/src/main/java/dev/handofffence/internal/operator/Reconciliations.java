@@ -9,11 +9,11 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Suspended Work whose providers are asked what became of an effect. {@link ReconciliationWriter}
@@ -41,7 +41,7 @@ public final class Reconciliations {
   }
 
   /** Where there is something to ask about. */
-  public record Due(long scopeKey, WorkId workId) {}
+  public record Due(long scopeKey, UUID workId) {}
 
   /**
    * Finds Work that is due to be asked about, with the dispatcher's login: a few of each scope, and
@@ -79,10 +79,7 @@ public final class Reconciliations {
     }
     return rows.stream()
         .filter(row -> row.get(DISPATCH_QUEUE.WORK_ID) != null)
-        .map(
-            row ->
-                new Due(
-                    row.get(DISPATCH_QUEUE.SCOPE_KEY), new WorkId(row.get(DISPATCH_QUEUE.WORK_ID))))
+        .map(row -> new Due(row.get(DISPATCH_QUEUE.SCOPE_KEY), row.get(DISPATCH_QUEUE.WORK_ID)))
         .toList();
   }
 
@@ -97,7 +94,7 @@ public final class Reconciliations {
     Binds binds =
         StoreSql.bind(new Binds(), store)
             .set("scope_key", due.scopeKey())
-            .set("work_id", due.workId().value());
+            .set("work_id", due.workId());
     List<Rows> results = new RoundTrip().add(ReconciliationSql.TAKE, binds).send(runtime, null);
     StoreCheck.require(StoreSql.store(results.get(0)), store);
     return results.get(1).stream().map(row -> new AmbiguousWork(due.workId(), row)).findAny();

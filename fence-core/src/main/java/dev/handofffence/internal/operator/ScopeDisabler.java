@@ -10,7 +10,6 @@ import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
@@ -42,7 +41,7 @@ public final class ScopeDisabler {
    * @throws FenceException DUR113 when there is no such scope, DUR102 when the id was used with
    *     another content, DUR118 when transactions are in the way until patience runs out
    */
-  public long disable(ScopeId scope, WhoAndWhy decision, Duration patience) {
+  public long disable(String scope, WhoAndWhy decision, Duration patience) {
     Command command = new Command(CommandKind.DISABLE_SCOPE, scope, decision, "");
     Binds binds =
         command

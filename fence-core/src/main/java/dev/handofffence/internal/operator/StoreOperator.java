@@ -10,8 +10,8 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
@@ -112,7 +112,7 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
-    long scope = ScopeKey.of(ScopeId.of(work.scope()));
+    long scope = ScopeKey.of(Identifiers.check("scope id", work.scope()));
     return AutocommitConnection.<Optional<WorkContent>>withAnyIsolation(
         login,
         "Reading what a Work carries",
@@ -236,7 +236,7 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public long disableScope(String tenant, AuditInfo decision) {
     return new ScopeDisabler(store(), login)
-        .disable(ScopeId.of(tenant), complete((WhoAndWhy) decision), PATIENCE);
+        .disable(Identifiers.check("scope id", tenant), complete((WhoAndWhy) decision), PATIENCE);
   }
 
   @Override
@@ -279,7 +279,9 @@ public final class StoreOperator implements WorkOperator {
     List<Long> keys =
         filter.tenant() != null
             ? List.of(ScopeKey.of(filter.tenant()))
-            : allTenants().stream().map(t -> ScopeKey.of(ScopeId.of(t.scope()))).toList();
+            : allTenants().stream()
+                .map(t -> ScopeKey.of(Identifiers.check("scope id", t.scope())))
+                .toList();
     List<Long[]> some = new ArrayList<>();
     for (int from = 0; from < keys.size(); from += SCOPES) {
       some.add(keys.subList(from, Math.min(from + SCOPES, keys.size())).toArray(Long[]::new));

@@ -2,7 +2,7 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.store.CommandId;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.operator.AuditInfo;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public record WhoAndWhy(String reason, @Nullable String givenActor, @Nullable St
           Problem.INVALID_REQUEST,
           "decision id of " + id.length() + " characters; allowed are 1 to " + LONGEST_ID);
     }
-    return new WhoAndWhy(reason, givenActor, CommandId.of(id).value());
+    return new WhoAndWhy(reason, givenActor, Identifiers.check("command id", id));
   }
 
   /** Returns the id of a complete decision. */

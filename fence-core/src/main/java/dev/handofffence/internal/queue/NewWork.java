@@ -1,13 +1,12 @@
 package dev.handofffence.internal.queue;
 
 import dev.handofffence.WorkRequest;
-import dev.handofffence.internal.store.ScopeId;
 import java.util.UUID;
 
 /** A request with its keys, its bytes and the id that it gets when it is accepted. */
 final class NewWork {
 
-  private final ScopeId scope;
+  private final String scope;
   private final WorkRequest<?, ?> request;
   private final UUID id;
   private final long scopeKey;
@@ -31,7 +30,7 @@ final class NewWork {
     this.fingerprint = fingerprint;
   }
 
-  ScopeId scope() {
+  String scope() {
     return scope;
   }
 

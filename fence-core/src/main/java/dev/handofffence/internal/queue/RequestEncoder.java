@@ -4,7 +4,6 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.store.Fingerprint;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.TimeOrderedIds;
 import java.time.InstantSource;
@@ -33,7 +32,7 @@ final class RequestEncoder {
   /** Returns the encoded requests in their order. */
   List<NewWork> encode(List<Request> requests) {
     atMost(MOST_REQUESTS, requests.size(), "requests");
-    Map<ScopeId, Long> scopes = new HashMap<>();
+    Map<String, Long> scopes = new HashMap<>();
     List<NewWork> works = new ArrayList<>(requests.size());
     for (Request request : requests) {
       long scope = scopes.computeIfAbsent(request.scope(), ScopeKey::of);

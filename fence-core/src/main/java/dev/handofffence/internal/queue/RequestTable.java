@@ -58,8 +58,7 @@ final class RequestTable {
   static final ArrayColumn<NewWork, Long> MAX_AGE =
       length("max_age", work -> work.contract().maxAge());
 
-  static final ArrayColumn<NewWork, String> SCOPE_ID =
-      column(SCOPE.SCOPE_ID, work -> work.scope().value());
+  static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, work -> work.scope());
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
       column(CONTRACT.NAME, work -> work.contract().name());
   static final ArrayColumn<NewWork, String> CONTRACT_VERSION =

@@ -10,15 +10,15 @@ import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.jooq.Configuration;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ public final class StoreQueue implements WorkQueue {
   private static final String LOOKING = "Looking for Work";
 
   private final QueueContext context;
-  private final ScopeId scope;
+  private final String scope;
   private final @Nullable CallersConnection transaction;
 
   /** Gives the connection of the caller's transaction to one use at a time. */
@@ -37,10 +37,10 @@ public final class StoreQueue implements WorkQueue {
   }
 
   StoreQueue(QueueContext context, String scope) {
-    this(context, ScopeId.of(scope), null);
+    this(context, Identifiers.check("scope id", scope), null);
   }
 
-  private StoreQueue(QueueContext context, ScopeId scope, @Nullable CallersConnection transaction) {
+  private StoreQueue(QueueContext context, String scope, @Nullable CallersConnection transaction) {
     this.context = context;
     this.scope = scope;
     this.transaction = transaction;
@@ -79,7 +79,7 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public WorkQueue scope(String name) {
-    return new StoreQueue(context, ScopeId.of(name), transaction);
+    return new StoreQueue(context, Identifiers.check("scope id", name), transaction);
   }
 
   /** Returns the transaction that was given, or else the one that the framework has open. */
@@ -131,9 +131,7 @@ public final class StoreQueue implements WorkQueue {
     for (int i = 0; i < accepted.size(); i++) {
       EnqueueResult work = accepted.get(i);
       if (!work.isDuplicate()) {
-        context
-            .listener()
-            .accepted(scope.value(), requests.get(i).work(), work.workId(), work.state());
+        context.listener().accepted(scope, requests.get(i).work(), work.workId(), work.state());
       }
     }
     return accepted;
@@ -178,7 +176,7 @@ public final class StoreQueue implements WorkQueue {
     if (found.isEmpty() || found.get().state().isTerminal()) {
       return found;
     }
-    WorkId id = new WorkId(found.get().id());
+    UUID id = found.get().id();
     Optional<CallersConnection> callers = current();
     if (callers.isEmpty()) {
       context.cancellation().cancel(scope, id);

@@ -12,8 +12,8 @@ public final class ScopeKey {
   private ScopeKey() {}
 
   /** Returns the key, which is the same in every store. */
-  public static long of(ScopeId scope) {
-    byte[] name = scope.value().getBytes(StandardCharsets.UTF_8);
+  public static long of(String scope) {
+    byte[] name = scope.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.wrap(CanonicalDigest.sha256().digest(name)).getLong();
   }
 }

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.store;
 
 import java.util.Objects;
+import java.util.UUID;
 
 /**
  * Identity of the transaction of one handoff, with which a commit of unknown outcome can be
@@ -20,8 +21,8 @@ import java.util.Objects;
 public record TransactionId(
     StoreIdentity store,
     long value,
-    ScopeId scope,
-    WorkId workId,
+    String scope,
+    UUID workId,
     int leaseGeneration,
     long lastLocker) {
   /**

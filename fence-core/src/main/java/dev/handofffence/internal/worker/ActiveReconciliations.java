@@ -1,11 +1,11 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.thread.Threads;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The suspended Works about which this process is asking reconcilers. Their places are their own,
@@ -21,7 +21,7 @@ final class ActiveReconciliations {
   private final int mostOpen;
 
   /** When the time of each question has passed, by {@link System#nanoTime()}. */
-  private final Map<WorkId, Long> open = new HashMap<>();
+  private final Map<UUID, Long> open = new HashMap<>();
 
   /**
    * Begins with no question.
@@ -34,7 +34,7 @@ final class ActiveReconciliations {
     this.mostOpen = places + concurrency;
   }
 
-  synchronized boolean isOpen(WorkId work) {
+  synchronized boolean isOpen(UUID work) {
     return open.containsKey(work);
   }
 
@@ -64,11 +64,11 @@ final class ActiveReconciliations {
     return Math.max(0, Math.min(places - (open.size() - stuck()), mostOpen - open.size()));
   }
 
-  synchronized void begin(WorkId work, long nanos) {
+  synchronized void begin(UUID work, long nanos) {
     open.put(work, System.nanoTime() + nanos);
   }
 
-  synchronized void end(WorkId work) {
+  synchronized void end(UUID work) {
     open.remove(work);
     notifyAll();
   }

@@ -8,7 +8,7 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.store.WorkId;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -88,7 +88,7 @@ final class Attempt {
     return work.claim();
   }
 
-  WorkId workId() {
+  UUID workId() {
     return work.claim().workId();
   }
 

@@ -2,13 +2,13 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.store.WorkId;
 import dev.handofffence.internal.thread.Threads;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +37,7 @@ final class Attempts {
 
   private final int places;
   private final Executor executor;
-  private final Map<WorkId, Attempt> current = new ConcurrentHashMap<>();
+  private final Map<UUID, Attempt> current = new ConcurrentHashMap<>();
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
 
   /** Places that are reserved or taken. */
@@ -67,7 +67,7 @@ final class Attempts {
   }
 
   /** Whether an attempt of this Work has not ended in this process. */
-  boolean has(WorkId work) {
+  boolean has(UUID work) {
     return current.containsKey(work);
   }
 

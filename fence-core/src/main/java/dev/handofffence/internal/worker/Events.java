@@ -68,8 +68,8 @@ final class Events {
     event.accept(
         new Fact(
             attempt.terms().name(),
-            attempt.claim().scope().value(),
-            attempt.workId().value(),
+            attempt.claim().scope(),
+            attempt.workId(),
             attempt.claim().attempt(),
             Optional.ofNullable(state),
             Optional.ofNullable(code),

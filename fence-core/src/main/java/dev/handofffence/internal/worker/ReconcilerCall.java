@@ -86,8 +86,8 @@ final class ReconcilerCall {
 
   private <P, R> StoredWork<P, R> work(WorkContract<P, R> definition) {
     return new StoredWork<>(
-        work.workId().value(),
-        work.scope().value(),
+        work.workId(),
+        work.scope(),
         work.key(),
         WorkReader.payload(
             definition, work.contractVersion(), work.payloadFormat(), work.payload()),

@@ -67,12 +67,12 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
 
   @Override
   public UUID id() {
-    return attempt.workId().value();
+    return attempt.workId();
   }
 
   @Override
   public String scope() {
-    return attempt.claim().scope().value();
+    return attempt.claim().scope();
   }
 
   @Override

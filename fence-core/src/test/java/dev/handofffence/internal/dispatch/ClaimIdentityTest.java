@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
@@ -39,7 +38,7 @@ class ClaimIdentityTest {
     "epoch_no = epoch_no + 1, epoch_no = epoch_no - 1",
   })
   void nothingIsWritten_whenOnePartDiffers(String change, String back) throws SQLException {
-    WorkId work =
+    UUID work =
         store.write(Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);
@@ -61,8 +60,8 @@ class ClaimIdentityTest {
   @ParameterizedTest
   @EnumSource
   void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Other other) throws SQLException {
-    WorkId work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
-    WorkId free = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    UUID free = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store, other.identity(store.identity()))) {
       Claim claim = store.lease(Store.SCOPE, work, worker.id);
       String before = store.everythingOf(work);
@@ -88,7 +87,7 @@ class ClaimIdentityTest {
 
   @Test
   void permit_isThatOfTheClaim() throws SQLException {
-    WorkId work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);
 

@@ -27,7 +27,7 @@ class ClaimRaceTest {
   void everyWork_hasExactlyOneWinner_andUsesItsLeaseGenerationOnce() throws Exception {
     try (Store store = new Store()) {
       WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-      WorkRows.of(store.database, definition).in("'tenant-' || n % 3").write(WORKS);
+      WorkRows.of(store.database, definition).inScopes("'tenant-' || n % 3").write(WORKS);
 
       List<Claim> claims = race(store, Partitions.of(store.database));
 

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.dispatch;
 
-import dev.handofffence.internal.store.ScopeId;
-import dev.handofffence.internal.store.WorkId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
@@ -17,9 +15,8 @@ public final class ClaimedWorkFixture {
   }
 
   public static ClaimedWork of(Partition lane, long dueAt, Duration lease) {
-    ScopeId scope = ScopeId.of("tenant-a");
-    Claim claim =
-        new Claim(scope, lane.scopeKey(), new WorkId(UUID.randomUUID()), 1, 1, UUID.randomUUID());
+    String scope = "tenant-a";
+    Claim claim = new Claim(scope, lane.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
     return new ClaimedWork(
         claim, lane, dueAt, 0, lease.toNanos(), new byte[0], new byte[32], "key", Map.of());
   }

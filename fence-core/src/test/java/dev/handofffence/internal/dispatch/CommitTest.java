@@ -14,12 +14,12 @@ import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.store.WorkId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
@@ -51,8 +51,8 @@ class CommitTest {
   @Test
   void take_passesOverALockedRow() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkId locked = store.write(definition);
-    WorkId free = store.write(definition);
+    UUID locked = store.write(definition);
+    UUID free = store.write(definition);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       lockDispatch(other, locked);
@@ -68,7 +68,7 @@ class CommitTest {
   @CsvSource({"SUCCEEDED, SUCCEEDED, succeeded", "NO_EFFECT, FAILED, failed"})
   void reportThatWaitedForARenewal_isNotLost(Exit exit, NextState next, String state)
       throws Exception {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession renewal = CallerSession.open(store.database)) {
@@ -91,7 +91,7 @@ class CommitTest {
   /** A session with the row that wants the Work could meet a handoff that has the Work. */
   @Test
   void reportThatWaitsForTheWork_hasNotLockedItsRow() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession other = CallerSession.open(store.database)) {
@@ -112,7 +112,7 @@ class CommitTest {
   /** What it reads of the store is what was committed when it got the lock. */
   @Test
   void takeThatWaitedForARotation_takesNothing() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     var lanes = Partitions.of(store.database);
 
     try (CallerSession rotation = CallerSession.open(store.database.superuser())) {
@@ -131,12 +131,11 @@ class CommitTest {
   /** The statement that waits for the row does not see its permit, which stayed open for ever. */
   @Test
   void disablingThatWaitedForATake_settlesItsPermit() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     worker.connection.setAutoCommit(false);
     worker.claim(work);
 
-    var disabling =
-        Background.start(() -> store.operator().disableScope(Store.SCOPE.value(), TICKET));
+    var disabling = Background.start(() -> store.operator().disableScope(Store.SCOPE, TICKET));
     Waits.untilBlockedBy(
         store.database, worker.connection.unwrap(PGConnection.class).getBackendPID());
     worker.connection.commit();
@@ -149,7 +148,7 @@ class CommitTest {
   /** The claim was current when the report was sent, and is not when it has its lock. */
   @Test
   void reportThatWaited_isJudgedOnTheRowThatItHasLocked() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession thief = CallerSession.open(store.database)) {
@@ -173,7 +172,7 @@ class CommitTest {
   /** While it waited, the deadline passed: then it is no ordinary success any more. */
   @Test
   void successThatWaited_isJudgedByTheTimeAfterTheWait() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -233,7 +232,7 @@ class CommitTest {
    * not queue up behind it: the handoff stays open until they are through.
    */
   private void assertRenewalsPassDuring(Callable<?> change, Claim claim) throws Exception {
-    WorkId work = write();
+    UUID work = write();
     worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -276,10 +275,10 @@ class CommitTest {
         CREATE TRIGGER note_end AFTER UPDATE ON durable.permit EXECUTE FUNCTION public.note('end');
         """
             .formatted(store.database.name()));
-    WorkId work = store.enqueue(definition());
+    UUID work = store.enqueue(definition());
     store
         .queue()
-        .scope(Store.SCOPE.value())
+        .scope(Store.SCOPE)
         .enqueueAllAndCommit(
             List.of(definition().request("one", "note"), definition().request("two", "note")));
 
@@ -299,12 +298,12 @@ class CommitTest {
         .isEqualTo("accept on, decide on, end on, renew off, rotate on, take on");
   }
 
-  private static void lockDispatch(CallerSession session, WorkId work) throws SQLException {
+  private static void lockDispatch(CallerSession session, UUID work) throws SQLException {
     HandoffLocks.nameTheScope(session);
     session.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
   }
 
-  private WorkId write() {
+  private UUID write() {
     return store.write(definition());
   }
 

@@ -2,15 +2,15 @@ package dev.handofffence.internal.dispatch;
 
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.SQLException;
+import java.util.UUID;
 
 /** Locks the rows of a Work of {@link Store#SCOPE} as a handoff does, in another transaction. */
 final class HandoffLocks {
 
   private HandoffLocks() {}
 
-  static void take(CallerSession handoff, WorkId work) throws SQLException {
+  static void take(CallerSession handoff, UUID work) throws SQLException {
     nameTheScope(handoff);
     String key = " WHERE work_id = '" + work + "' ";
     handoff.execute("SELECT pg_advisory_xact_lock_shared(durable.epoch_lock_key())");
@@ -23,6 +23,6 @@ final class HandoffLocks {
   static void nameTheScope(CallerSession session) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '{' || durable.scope_key('%s') || '}', true)"
-            .formatted(Store.SCOPE.value()));
+            .formatted(Store.SCOPE));
   }
 }

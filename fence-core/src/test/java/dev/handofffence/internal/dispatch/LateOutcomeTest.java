@@ -8,9 +8,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -58,7 +58,7 @@ class LateOutcomeTest {
   })
   void repeatedReport_getsTheFirstAnswerAndChangesNothing(
       ProviderSafety safety, Exit exit, NextState next) throws SQLException {
-    WorkId work = store.write(Store.definition(safety));
+    UUID work = store.write(Store.definition(safety));
     Claim claim = worker.claim(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
     String before = store.everythingOf(work);
@@ -73,7 +73,7 @@ class LateOutcomeTest {
   @CsvSource({"RETRY, CANCELED", "UNKNOWN, SUSPENDED"})
   void repeatedReportOfACanceledWork_getsTheFirstAnswer(Exit exit, NextState next)
       throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.requestCancellation(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
@@ -83,7 +83,7 @@ class LateOutcomeTest {
 
   @Test
   void repeatedSuccessAfterTheDeadline_getsTheFirstAnswer() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.passDeadline(work);
     assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
@@ -97,7 +97,7 @@ class LateOutcomeTest {
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "NO_EFFECT", "UNKNOWN"})
   void anotherReportOfTheSameClaim_isQuarantined(Exit exit) throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     worker.finish(claim, Exit.SUCCEEDED);
 
@@ -110,7 +110,7 @@ class LateOutcomeTest {
 
   @Test
   void lateSuccess_changesNothingButTheHistory() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = takenOver(work);
 
     assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
@@ -123,7 +123,7 @@ class LateOutcomeTest {
 
   @Test
   void lateSuccess_leavesTheResultOfTheAttemptThatEndedTheWork() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim late = worker.claim(work);
     lose(late);
     try (SteppedWorker next = new SteppedWorker(store)) {
@@ -144,7 +144,7 @@ class LateOutcomeTest {
   /** It says what the end of the lease has said already, and why: operators may want to know. */
   @Test
   void lateReportOfAnUnknownOutcome_isKeptBesideTheSuspendedWork() throws SQLException {
-    WorkId work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
+    UUID work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
     Claim claim = worker.claim(work);
     lose(claim);
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
@@ -159,7 +159,7 @@ class LateOutcomeTest {
   /** It speaks for its own permit; there may be other reasons to doubt. */
   @Test
   void lateReportThatNothingWasSent_settlesItsOwnPermit_andDoubtStays() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = takenOver(work);
 
     assertThat(worker.endAlone(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
@@ -171,7 +171,7 @@ class LateOutcomeTest {
 
   @Test
   void lateReportThatNothingWasSent_doesNotTouchAPermitThatIsSettled() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = takenOver(work);
     store.change("permit", work, "state = 'applied'");
 
@@ -184,9 +184,9 @@ class LateOutcomeTest {
 
   @Test
   void reportThatMeetsAnOpenHandoff_isLeftOut_andWaitsWhenItIsSentAlone() throws Exception {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
-    WorkId free = write();
+    UUID free = write();
     Claim other = worker.claim(free);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -208,7 +208,7 @@ class LateOutcomeTest {
   void reportAfterARotation_isRefusedByName() throws SQLException {
     try (Store rotated = new Store();
         SteppedWorker old = new SteppedWorker(rotated)) {
-      WorkId work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
+      UUID work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
       Claim claim = old.claim(work);
       rotated.rotateEpoch();
       String before = rotated.everythingOf(work);
@@ -224,7 +224,7 @@ class LateOutcomeTest {
   }
 
   /** Lets the lease end and another worker take over. */
-  private Claim takenOver(WorkId work) throws SQLException {
+  private Claim takenOver(UUID work) throws SQLException {
     Claim claim = worker.claim(work);
     lose(claim);
     try (SteppedWorker next = new SteppedWorker(store)) {
@@ -240,7 +240,7 @@ class LateOutcomeTest {
     store.makeDue(claim.workId());
   }
 
-  private static WorkId write() {
+  private static UUID write() {
     return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
   }
 }

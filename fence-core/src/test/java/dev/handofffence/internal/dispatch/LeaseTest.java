@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +52,7 @@ class LeaseTest {
 
   @Test
   void lease_lastsAsLongAsThePolicySays() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
 
     long nanos = worker.takeBeside(work).get(0).leaseNanos();
 
@@ -63,7 +63,7 @@ class LeaseTest {
 
   @Test
   void lease_isRenewed_whenAThirdOfItHasPassed() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     String first = ask("lease_expires_at", work);
 
@@ -76,7 +76,7 @@ class LeaseTest {
 
   @Test
   void lease_isRenewed_whileAHandoffTransactionIsOpen() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     leave("20 minutes", work);
 
@@ -89,7 +89,7 @@ class LeaseTest {
 
   @Test
   void expiredLease_isNotSettled_whileAHandoffTransactionIsOpen() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
@@ -104,8 +104,8 @@ class LeaseTest {
 
   @Test
   void renewal_waitsForNobody_andABusyRowIsNotALostLease() throws SQLException {
-    WorkId work = write();
-    WorkId free = write();
+    UUID work = write();
+    UUID free = write();
     Claim claim = worker.claim(work);
     Claim freeClaim = worker.claim(free);
     leave("20 minutes", work);
@@ -126,7 +126,7 @@ class LeaseTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void lease_survivesACancellationThatIsNotCommittedYet(boolean isCommitted) throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     leave("39 minutes", work);
 
@@ -158,7 +158,7 @@ class LeaseTest {
 
   @Test
   void renewal_reachesToTheMaximumLifetimeAndNoFurther() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     leave("20 minutes", work);
     store.change("dispatch", work, "leased_at = leased_at - interval '9 hours 30 minutes'");
@@ -170,7 +170,7 @@ class LeaseTest {
 
   @Test
   void renewal_reachesToTheDeadlineAndNoFurther() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     leave("20 minutes", work);
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '30 minutes'");
@@ -182,7 +182,7 @@ class LeaseTest {
 
   @Test
   void lease_endsAtTheDeadlineFromTheBeginning() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '20 minutes'");
 
     worker.claim(work);
@@ -192,7 +192,7 @@ class LeaseTest {
 
   @Test
   void expiredLease_isNotRevived() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);
 
@@ -202,7 +202,7 @@ class LeaseTest {
 
   @Test
   void leaseThatAnotherWorkerTookOver_isLost() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);
     worker.settleLost(List.of(claim));
@@ -216,7 +216,7 @@ class LeaseTest {
 
   @Test
   void renewal_tellsThatSomebodyWantsTheWorkCanceled() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     assertThat(worker.renewed(claim).cancelRequested()).isFalse();
 
@@ -228,7 +228,7 @@ class LeaseTest {
   /** The claim says that no other worker has taken over, and that is all that counts. */
   @Test
   void reportAfterTheLease_isAsGoodAsBefore_whileNobodyHasTakenOver() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);
 
@@ -237,11 +237,11 @@ class LeaseTest {
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
-  private static void cancel(Connection transaction, WorkId work) {
+  private static void cancel(Connection transaction, UUID work) {
     assertDone(store.cancellation().cancel(transaction, Store.SCOPE, work));
   }
 
-  private static void leave(String interval, WorkId work) {
+  private static void leave(String interval, UUID work) {
     store.change(
         "dispatch", work, "lease_expires_at = clock_timestamp() + interval '" + interval + "'");
   }
@@ -254,11 +254,11 @@ class LeaseTest {
     return Duration.ofNanos(Objects.requireNonNull(lease).remainingNanos());
   }
 
-  private static String ask(String expression, WorkId work) {
+  private static String ask(String expression, UUID work) {
     return store.dispatch(work, expression);
   }
 
-  private static WorkId write() {
+  private static UUID write() {
     return store.write(
         Store.definition(ProviderSafety.IDEMPOTENT, Store.SOON)
             .timeout(HOUR.multipliedBy(10))

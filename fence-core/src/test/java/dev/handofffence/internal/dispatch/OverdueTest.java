@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,7 +48,7 @@ class OverdueTest {
   })
   void leaseOfAWorkerThatDied_isSettledByAnyOther(ProviderSafety safety, String state)
       throws SQLException {
-    WorkId work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
+    UUID work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker killed = new SteppedWorker(store)) {
       killed.claim(work);
     }
@@ -67,7 +67,7 @@ class OverdueTest {
   /** The attempts may never have begun, but a Work that kills its workers has to end, too. */
   @Test
   void claimsThatEndWithoutAReport_countFromTheHundredAndFirstOn() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     store.change("dispatch", work, "lost_lease_count = 99");
 
     lose(work);
@@ -84,7 +84,7 @@ class OverdueTest {
 
   @Test
   void leaseThatWasRenewedMeanwhile_isNotSettled() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);
     List<LostLease> seen = overdue();
@@ -97,7 +97,7 @@ class OverdueTest {
 
   @Test
   void leaseOfWorkThatWasTakenAgainMeanwhile_isNotSettled() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     worker.claim(work);
     store.expireLease(work);
     List<LostLease> seen = overdue();
@@ -112,8 +112,8 @@ class OverdueTest {
 
   @Test
   void lockedWork_doesNotHoldUpTheOthers() throws SQLException {
-    WorkId locked = write();
-    WorkId free = write();
+    UUID locked = write();
+    UUID free = write();
     worker.claim(locked);
     worker.claim(free);
     store.expireLease(locked);
@@ -135,7 +135,7 @@ class OverdueTest {
   @CsvSource({"deadline_at, deadline_passed", "start_deadline_at, max_age_passed"})
   void workWhoseLastMomentHasPassed_isNotTaken_andFails(String column, String code)
       throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     store.change("dispatch", work, column + " = clock_timestamp()");
 
     assertThat(worker.takeBeside(work)).isEmpty();
@@ -149,7 +149,7 @@ class OverdueTest {
   @ParameterizedTest
   @ValueSource(strings = {"deadline_at", "start_deadline_at"})
   void workInDoubtWhoseLastMomentHasPassed_isSuspended(String column) throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     worker.finish(worker.claim(work), Exit.UNKNOWN);
     store.change("dispatch", work, column + " = clock_timestamp()");
 
@@ -161,7 +161,7 @@ class OverdueTest {
 
   @Test
   void leasesOfAnOlderEpoch_areLeftToARelease() throws SQLException {
-    WorkId work = write();
+    UUID work = write();
     worker.claim(work);
     store.expireLease(work);
     store.rotateEpoch();
@@ -175,14 +175,14 @@ class OverdueTest {
   @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
   void suspendedWorkInDoubt_isAskedAboutAfterOneLease(ProviderSafety safety, String pause)
       throws SQLException {
-    WorkId work = store.write(Store.definition(safety));
+    UUID work = store.write(Store.definition(safety));
 
     worker.finish(worker.claim(work), Exit.UNKNOWN);
 
     assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(pause);
   }
 
-  private void lose(WorkId work) throws SQLException {
+  private void lose(UUID work) throws SQLException {
     store.makeDue(work);
     worker.claim(work);
     store.expireLease(work);
@@ -202,7 +202,7 @@ class OverdueTest {
     return new LostLeases(store.identity()).settle(worker.connection, leases);
   }
 
-  private WorkId write() {
+  private UUID write() {
     return store.write(Store.definition(ProviderSafety.PROVIDER_KEYED));
   }
 }

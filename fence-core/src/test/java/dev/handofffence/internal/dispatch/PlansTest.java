@@ -83,7 +83,7 @@ class PlansTest {
       leaveDeadRows(store);
       store.database.execute("VACUUM (TRUNCATE false) durable.dispatch");
       WorkRows.of(store.database, others)
-          .in("'later'")
+          .inScopes("'later'")
           .due("now() + interval '1 day'")
           .write(OTHERS / 10);
       WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
@@ -123,13 +123,13 @@ class PlansTest {
           .in(Store.SCOPE)
           .writeSucceeded(Math.min(left, WRITTEN_TOGETHER));
     }
-    WorkRows.of(store.database, others).in("'tenant-' || n % 100").write(OTHERS / 2);
+    WorkRows.of(store.database, others).inScopes("'tenant-' || n % 100").write(OTHERS / 2);
     store.database.unchecked(
         "UPDATE durable.dispatch SET epoch_no = 0, deadline_at = now() WHERE work_id IN"
             + " (SELECT work_id FROM durable.dispatch ORDER BY work_id DESC LIMIT 10000)");
     store.database.execute("VACUUM durable.dispatch");
     WorkRows.of(store.database, ours)
-        .in("'later'")
+        .inScopes("'later'")
         .due("now() + interval '1 day'")
         .write(OTHERS / 2);
     leaveDeadRows(store);

@@ -64,7 +64,7 @@ class PollTest {
 
   @Test
   void look_findsEveryLaneWithDueWork_howeverMuchWaitsInIt() throws SQLException {
-    WorkRows.of(store.database, ours).in("'tenant-' || n % 5").write(500);
+    WorkRows.of(store.database, ours).inScopes("'tenant-' || n % 5").write(500);
     WorkRows.of(store.database, ours).in(Store.SCOPE).priority(9).write(3);
 
     PollResult look = places.poll(dispatcher);
@@ -76,9 +76,12 @@ class PollTest {
   /** Also where the last Work of a lane is due later than the first. */
   @Test
   void look_tellsWhenTheNextWorkIsDue() throws SQLException {
-    WorkRows.of(store.database, ours).in("'later'").due("now() + n * interval '1 hour'").write(5);
     WorkRows.of(store.database, ours)
-        .in("'some'")
+        .inScopes("'later'")
+        .due("now() + n * interval '1 hour'")
+        .write(5);
+    WorkRows.of(store.database, ours)
+        .inScopes("'some'")
         .due("now() - interval '3 hours' + n * interval '2 hours'")
         .write(5);
 
@@ -90,8 +93,8 @@ class PollTest {
 
   @Test
   void contractThatIsNotOurs_isAskedAboutOnce_andNeverInTheWay() throws SQLException {
-    WorkRows.of(store.database, others).in("'tenant-' || n").write(1_500);
-    WorkRows.of(store.database, ours).in("'tenant-1'").write(1);
+    WorkRows.of(store.database, others).inScopes("'tenant-' || n").write(1_500);
+    WorkRows.of(store.database, ours).inScopes("'tenant-1'").write(1);
 
     for (int i = 0; i < 3; i++) {
       PollResult look = places.poll(dispatcher);
@@ -115,7 +118,7 @@ class PollTest {
 
   @Test
   void moreThanAThousandLanes_areFoundByTwoLooks() throws SQLException {
-    WorkRows.of(store.database, ours).in("'tenant-' || n").write(1_200);
+    WorkRows.of(store.database, ours).inScopes("'tenant-' || n").write(1_200);
 
     PollResult first = places.poll(dispatcher);
     PollResult second = places.poll(dispatcher);

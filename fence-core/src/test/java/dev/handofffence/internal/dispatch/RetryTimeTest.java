@@ -6,12 +6,12 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.math.BigInteger;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -59,7 +59,7 @@ class RetryTimeTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
   void exponentialDelay_isThatOfThePolicyAfterEachAttempt(int attempt) throws SQLException {
-    WorkId work = write(LONG);
+    UUID work = write(LONG);
     store.change("dispatch", work, "attempt = " + (attempt - 1));
 
     assertThat(failOnce(work)).isEqualTo(NextState.READY);
@@ -76,7 +76,7 @@ class RetryTimeTest {
 
   @Test
   void attemptPlan_usesItsNextSlot() throws SQLException {
-    WorkId work = writePlanned(0, 60, 24 * 60 * 200);
+    UUID work = writePlanned(0, 60, 24 * 60 * 200);
 
     failOnce(work);
 
@@ -85,7 +85,7 @@ class RetryTimeTest {
 
   @Test
   void attemptPlan_passesOverSlotsThatAreOver() throws SQLException {
-    WorkId work = writePlanned(0, 60, 120, 24 * 60 * 200);
+    UUID work = writePlanned(0, 60, 120, 24 * 60 * 200);
     acceptedEarlier(work, "121 minutes");
 
     failOnce(work);
@@ -95,7 +95,7 @@ class RetryTimeTest {
 
   @Test
   void attemptPlan_givesEachAttemptASlotOfItsOwn() throws SQLException {
-    WorkId work = writePlanned(0, 60, 120);
+    UUID work = writePlanned(0, 60, 120);
     // The first attempt was reported and taken again at once, within the first slot's time.
     store.change("dispatch", work, "attempt = 1");
 
@@ -106,7 +106,7 @@ class RetryTimeTest {
 
   @Test
   void attemptPlan_withoutAFurtherSlot_fails() throws SQLException {
-    WorkId work = writePlanned(0, 60, 120);
+    UUID work = writePlanned(0, 60, 120);
     acceptedEarlier(work, "120 minutes 30 seconds");
 
     assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
@@ -115,7 +115,7 @@ class RetryTimeTest {
   /** It may never have begun, so it still has its turn: after the retry delay, not a slot later. */
   @Test
   void lostAttempt_ofAPlan_doesNotUseItsSlotUp() throws SQLException {
-    WorkId work = writePlanned(0, 60);
+    UUID work = writePlanned(0, 60);
     Claim lost = worker.claim(work);
     store.expireLease(work);
 
@@ -136,7 +136,7 @@ class RetryTimeTest {
   })
   void retryPastTheLastMoment_isNotScheduled(String column, String left, NextState next)
       throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
     Claim claim = worker.claim(work);
     store.change("dispatch", work, column + " = clock_timestamp() + interval '" + left + "'");
 
@@ -145,7 +145,7 @@ class RetryTimeTest {
 
   @Test
   void work_isNotTakenBeforeItIsDue() throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
     store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
 
     assertThat(worker.takeBeside(work)).isEmpty();
@@ -156,7 +156,7 @@ class RetryTimeTest {
   @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
   void unavailableWork_isOfferedAgainAfterAPauseThatDoubles(int before, int seconds)
       throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
     store.change("dispatch", work, "decode_failure_count = " + before);
 
     assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
@@ -167,7 +167,7 @@ class RetryTimeTest {
 
   @Test
   void workThatIsUnavailableTenTimesInARow_isSuspended() throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
 
     for (int time = 1; time < 10; time++) {
       assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
@@ -182,7 +182,7 @@ class RetryTimeTest {
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "UNKNOWN", "CLAIM_RELEASED", "POSTPONED"})
   void anyOtherExit_beginsTheRowAnew(Exit exit) throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
     store.change("dispatch", work, "decode_failure_count = 9");
 
     worker.finish(worker.claim(work), exit);
@@ -192,7 +192,7 @@ class RetryTimeTest {
 
   @Test
   void postponedWork_isOfferedAgainAfterFiveSeconds_howeverOften() throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
 
     for (int time = 0; time < 12; time++) {
       assertThat(worker.finish(worker.claim(work), Exit.POSTPONED)).isEqualTo(NextState.READY);
@@ -205,7 +205,7 @@ class RetryTimeTest {
 
   @Test
   void handedBackWork_keepsItsPlaceInTheLane_andItsAttempt() throws SQLException {
-    WorkId work = write(MINUTE);
+    UUID work = write(MINUTE);
     String due = store.dispatch(work, "due_at");
 
     Claim claim = worker.claim(work);
@@ -217,17 +217,17 @@ class RetryTimeTest {
     assertThat(next.leaseGeneration()).isEqualTo(claim.leaseGeneration() + 1);
   }
 
-  private @Nullable NextState failOnce(WorkId work) throws SQLException {
+  private @Nullable NextState failOnce(UUID work) throws SQLException {
     return worker.finish(worker.claim(work), Exit.RETRY);
   }
 
-  private static WorkId write(RetryPolicy retry) {
+  private static UUID write(RetryPolicy retry) {
     return store.write(definition(retry));
   }
 
-  private static WorkId writePlanned(long... minutes) {
+  private static UUID writePlanned(long... minutes) {
     WorkContract<String, String> definition = definition(MINUTE);
-    WorkId work = store.write(definition);
+    UUID work = store.write(definition);
     String offsets =
         Arrays.stream(minutes)
             .mapToObj(offset -> String.valueOf(offset * 60_000_000))
@@ -242,19 +242,19 @@ class RetryTimeTest {
     return Store.definition(ProviderSafety.IDEMPOTENT, retry);
   }
 
-  private static void acceptedEarlier(WorkId work, String interval) {
+  private static void acceptedEarlier(UUID work, String interval) {
     store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
   }
 
-  private static Duration sinceReport(WorkId work) {
+  private static Duration sinceReport(UUID work) {
     return difference("d.due_at", "max(p.settled_at)", work);
   }
 
-  private static Duration sinceAcceptance(WorkId work) {
+  private static Duration sinceAcceptance(UUID work) {
     return difference("d.due_at", "max(w.enqueued_at)", work);
   }
 
-  private static Duration difference(String later, String earlier, WorkId work) {
+  private static Duration difference(String later, String earlier, UUID work) {
     String micros =
         store.database.queryValue(
             """

@@ -5,7 +5,6 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.WorkId;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,7 +34,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   /** Takes what is due in the lane of a Work. */
-  List<ClaimedWork> takeBeside(WorkId work) throws SQLException {
+  List<ClaimedWork> takeBeside(UUID work) throws SQLException {
     return claim(Partitions.of(store.database, "work_id = '" + work + "'"), 100, 100);
   }
 
@@ -45,7 +44,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   /** Claims a Work that is due. */
-  Claim claim(WorkId work) throws SQLException {
+  Claim claim(UUID work) throws SQLException {
     return takeBeside(work).stream()
         .map(ClaimedWork::claim)
         .filter(claim -> claim.workId().equals(work))

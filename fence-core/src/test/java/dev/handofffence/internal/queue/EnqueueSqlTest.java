@@ -7,7 +7,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.ScopeId;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -54,7 +53,7 @@ class EnqueueSqlTest {
       IntStream.range(0, 12).forEach(i -> pages(connection, "warm" + i));
       Map<String, Integer> few = pages(connection, "few");
 
-      WorkRows.of(database, SEND).in("'tenant-' || n % 5").write(50_000);
+      WorkRows.of(database, SEND).inScopes("'tenant-' || n % 5").write(50_000);
       database.execute(
           """
           INSERT INTO durable.contract
@@ -107,10 +106,7 @@ class EnqueueSqlTest {
   private List<NewWork> requests(String command, int count) {
     return encoder.encode(
         IntStream.range(0, count)
-            .mapToObj(
-                n ->
-                    new Request(
-                        ScopeId.of("tenant-" + n % 4), SEND.request(command + n, "payload")))
+            .mapToObj(n -> new Request("tenant-" + n % 4, SEND.request(command + n, "payload")))
             .toList());
   }
 }

@@ -8,12 +8,13 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.WorkRows;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LookupSqlTest {
 
-  private static final ScopeId TENANT = ScopeId.of("tenant-a");
+  private static final String TENANT = "tenant-a";
   private static final WorkContract<String, String> SEND =
       WorkContract.of("send", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
@@ -28,7 +29,7 @@ class LookupSqlTest {
   @Test
   void oneWork_isFoundWithoutReadingTheOthersOfATenantThatHasGrown() throws SQLException {
     WorkRows rows = WorkRows.of(database, SEND).in(TENANT);
-    WorkId only = rows.write();
+    UUID only = rows.write();
     database.execute("VACUUM ANALYZE");
     try (Connection before = database.runtime().getConnection()) {
       for (int i = 0; i < 12; i++) {
@@ -37,7 +38,7 @@ class LookupSqlTest {
       long few = find(before, only);
 
       rows.write(20_000);
-      WorkId wanted = rows.write();
+      UUID wanted = rows.write();
       rows.write(20_000);
 
       assertThat(find(before, wanted)).as("with its old plan").isLessThan(few + 50);
@@ -49,7 +50,7 @@ class LookupSqlTest {
 
   @Test
   void settingsOfTheCallersTransaction_stayAsTheyWere() throws SQLException {
-    WorkId work = WorkRows.of(database, SEND).in(TENANT).write();
+    UUID work = WorkRows.of(database, SEND).in(TENANT).write();
     try (Connection connection = database.runtime().getConnection();
         var statement = connection.createStatement()) {
       connection.setAutoCommit(false);
@@ -66,10 +67,9 @@ class LookupSqlTest {
   }
 
   /** Returns how many pages of tables and indexes that reads. */
-  private long find(Connection connection, WorkId work) throws SQLException {
+  private long find(Connection connection, UUID work) throws SQLException {
     long before = pages(connection);
-    assertThat(
-            LookupSql.find(connection, ScopeKey.of(TENANT), work.value().toString(), SEND.name()))
+    assertThat(LookupSql.find(connection, ScopeKey.of(TENANT), work.toString(), SEND.name()))
         .isPresent();
     return pages(connection) - before;
   }

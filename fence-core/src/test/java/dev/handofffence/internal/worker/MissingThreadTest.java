@@ -12,7 +12,6 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -42,7 +41,7 @@ class MissingThreadTest {
   void listenerWithoutAThread_isCalledLater() throws Exception {
     Listening executor = new Listening();
     WorkerBuilder worker = store.builder().register(executor);
-    WorkId work = store.enqueue(executor.contract());
+    UUID work = store.enqueue(executor.contract());
     worker.run(RunLimits.of(1));
     CompletionLoop notices =
         new CompletionLoop(worker.parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
@@ -51,7 +50,7 @@ class MissingThreadTest {
     notices.tellRest();
     notices.end();
 
-    assertThat(executor.told).containsExactly(work.value());
+    assertThat(executor.told).containsExactly(work);
   }
 
   @Test
@@ -67,7 +66,7 @@ class MissingThreadTest {
           told.await();
           return WorkExit.retryBeforeEffect("stopped");
         };
-    WorkId work = store.enqueue(definition);
+    UUID work = store.enqueue(definition);
     WorkerContext parts = store.worker(definition, listening).parts();
     try (DefaultWorker host =
         DefaultWorker.start(withSignals(parts, failingOnce(parts.signals())), options())) {

@@ -10,8 +10,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.WorkId;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -65,7 +65,7 @@ class OlderVersionTest {
   void reconciler_decidesAboutOldWork() {
     WorkContract<String, String> old = first("reconciled", String.class);
     WorkContract<String, String> newer = second("reconciled", String.class);
-    WorkId work = accept(old);
+    UUID work = accept(old);
     WorkerBuilder worker =
         store
             .builder()
@@ -90,8 +90,8 @@ class OlderVersionTest {
     return first(name, result).version(2).upgrade(1, String.class, old -> "upgraded " + old);
   }
 
-  private static WorkId accept(WorkContract<String, ?> old) {
-    return new WorkId(store.queue().enqueueAndCommit(old.request(old.name(), "a note")).workId());
+  private static UUID accept(WorkContract<String, ?> old) {
+    return store.queue().enqueueAndCommit(old.request(old.name(), "a note")).workId();
   }
 
   private static <R> Work<String, R> find(WorkContract<String, R> contract) {
