@@ -5,7 +5,9 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.UUID;
+import org.jooq.Param;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.util.PGobject;
@@ -25,6 +27,19 @@ public final class Binds {
 
   private @Nullable Object[] values = NO_VALUES;
   private int size;
+
+  /** Binds a value. A nullable value is sent as an array with one element. */
+  public <T> Binds set(Param<T> parameter, T value) {
+    return set(nameOf(parameter), value);
+  }
+
+  public Binds set(Param<Long[]> parameter, long[] values) {
+    return set(nameOf(parameter), values);
+  }
+
+  public Binds set(Param<Integer[]> parameter, int[] values) {
+    return set(nameOf(parameter), values);
+  }
 
   public Binds set(String name, @Nullable Object value) {
     int index = indexOf(name);
@@ -82,6 +97,8 @@ public final class Binds {
       statement.setLong(index, number);
     } else if (value instanceof Integer number) {
       statement.setInt(index, number);
+    } else if (value instanceof Short number) {
+      statement.setShort(index, number);
     } else if (value instanceof UUID uuid) {
       statement.setObject(index, uuid, Types.OTHER);
     } else if (value instanceof byte[] bytes) {
@@ -131,6 +148,10 @@ public final class Binds {
       return "bigint";
     } else if (element == Integer.class) {
       return "integer";
+    } else if (element == Short.class) {
+      return "smallint";
+    } else if (element == Double.class) {
+      return "double precision";
     } else if (element == byte[].class) {
       return "bytea";
     } else if (element == Instant.class) {
@@ -139,5 +160,9 @@ public final class Binds {
       return "boolean";
     }
     throw new IllegalStateException("Arrays of " + element.getName() + " are not supported");
+  }
+
+  private static String nameOf(Param<?> parameter) {
+    return Objects.requireNonNull(parameter.getParamName(), "The parameter has no name");
   }
 }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.sql;
 import static org.jooq.impl.DSL.name;
 
 import org.jooq.Condition;
+import org.jooq.DataType;
 import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
@@ -27,5 +28,26 @@ public final class Columns {
    */
   public static Condition isScope(Field<Long> scopeKey, Field<Long> found) {
     return DSL.condition("{0} = any (array [{1}])", scopeKey, found);
+  }
+
+  /**
+   * Returns a column of a CTE or derived table.
+   *
+   * @throws IllegalArgumentException if the table has no column with that name and type
+   */
+  public static <T> Field<T> column(Table<?> table, Field<T> column) {
+    for (Field<?> candidate : table.fields()) {
+      if (candidate.getName().equals(column.getName()) && candidate.getType() == column.getType()) {
+        return DSL.field(name(table.getName(), column.getName()), column.getDataType());
+      }
+    }
+    throw new IllegalArgumentException(
+        "%s has no column %s of type %s"
+            .formatted(table.getName(), column.getName(), column.getType().getSimpleName()));
+  }
+
+  /** Declares the name and type of a computed column, for {@code expression.as(column)}. */
+  public static <T> Field<T> named(String name, DataType<T> type) {
+    return DSL.field(name(name), type);
   }
 }

@@ -46,7 +46,10 @@ public final class RoundTrip {
 
   /** Asks one question without values, and returns its rows. */
   public static Rows query(Connection connection, Statement question) throws SQLException {
-    return new RoundTrip().add(Script.of(question), new Binds()).send(connection, null).get(0);
+    return new RoundTrip()
+        .add(Script.of(question), new Binds())
+        .send(connection, null)
+        .of(question);
   }
 
   public RoundTrip add(Script script, Binds values) {
@@ -61,13 +64,12 @@ public final class RoundTrip {
    * @param guard lets another thread cancel the statement; null when no other thread may
    * @throws CancellationException when the guard was cancelled before; nothing was sent
    */
-  public List<Rows> send(Connection connection, @Nullable StatementGuard guard)
-      throws SQLException {
+  public Results send(Connection connection, @Nullable StatementGuard guard) throws SQLException {
     return send(SqlSession.of(connection), guard);
   }
 
   /** Sends through the session's jOOQ configuration, if it has one. */
-  public List<Rows> send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
+  public Results send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
     return send(session, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : USUAL_THRESHOLD);
   }
 
@@ -75,12 +77,12 @@ public final class RoundTrip {
    * The same for a trip that is sent for every Work: the server keeps its plans from the first time
    * on. From the driver's fifth, a pool of many connections would parse and plan for long.
    */
-  public List<Rows> executePrepared(Connection connection) throws SQLException {
+  public Results executePrepared(Connection connection) throws SQLException {
     return executePrepared(SqlSession.of(connection), null);
   }
 
   /** The same with a guard, as in {@link #send}. */
-  public List<Rows> executePrepared(SqlSession session, @Nullable StatementGuard guard)
+  public Results executePrepared(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
     return send(session, guard, 1);
   }
@@ -94,14 +96,14 @@ public final class RoundTrip {
     send(connection, null, 1, reader);
   }
 
-  private List<Rows> send(SqlSession session, @Nullable StatementGuard guard, int threshold)
+  private Results send(SqlSession session, @Nullable StatementGuard guard, int threshold)
       throws SQLException {
     List<Rows> results = new ArrayList<>(4);
     ResultReader reader = (wanted, rows) -> results.add(wanted.decode(rows));
     if (!sendThroughJooq(session, guard, threshold, reader)) {
       send(session.connection(), guard, threshold, reader);
     }
-    return results;
+    return new Results(results);
   }
 
   private void send(

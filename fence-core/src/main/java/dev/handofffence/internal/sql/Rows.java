@@ -4,6 +4,7 @@ import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -40,5 +41,26 @@ public final class Rows extends AbstractList<Row> {
       mapped.add(function.apply(get(i)));
     }
     return mapped;
+  }
+
+  /**
+   * Returns the only row.
+   *
+   * @throws IllegalStateException unless there is exactly one
+   */
+  public Row single() {
+    if (size != 1) {
+      throw new IllegalStateException("Expected one row, but found " + size);
+    }
+    return get(0);
+  }
+
+  /** Returns the row of a query that returns at most one. */
+  public Optional<Row> optional() {
+    return size == 0 ? Optional.empty() : Optional.of(single());
+  }
+
+  boolean isResultOf(Statement query) {
+    return columns == query.rows();
   }
 }

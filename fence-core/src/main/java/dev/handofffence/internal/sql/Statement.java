@@ -11,6 +11,7 @@ import org.jooq.Record;
 import org.jooq.ResultQuery;
 import org.jooq.SQLDialect;
 import org.jooq.Select;
+import org.jooq.conf.RenderQuotedNames;
 import org.jooq.conf.Settings;
 import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,14 @@ public final class Statement {
           SQLDialect.POSTGRES,
           new Settings().withRenderFormatted(false).withRenderNamedParamPrefix(MARK));
 
+  private final @Nullable Query query;
   private final String text;
   private final List<String> parameters;
   private final @Nullable RowDecoder rows;
 
-  private Statement(String text, List<String> parameters, @Nullable RowDecoder rows) {
+  private Statement(
+      @Nullable Query query, String text, List<String> parameters, @Nullable RowDecoder rows) {
+    this.query = query;
     this.text = text;
     this.parameters = parameters;
     this.rows = rows;
@@ -59,7 +63,7 @@ public final class Statement {
 
   /** Keeps a text without parameters and rows, such as SAVEPOINT. */
   public static Statement ofText(String text) {
-    return new Statement(text, List.of(), null);
+    return new Statement(null, text, List.of(), null);
   }
 
   private static Statement render(Query query, @Nullable RowDecoder rows) {
@@ -75,7 +79,7 @@ public final class Statement {
       parameters.add(name);
       marked.appendReplacement(text, "?");
     }
-    return new Statement(marked.appendTail(text).toString(), List.copyOf(parameters), rows);
+    return new Statement(query, marked.appendTail(text).toString(), List.copyOf(parameters), rows);
   }
 
   public String text() {
@@ -90,5 +94,13 @@ public final class Statement {
   /** Reads the rows; null when none are wanted. */
   public @Nullable RowDecoder rows() {
     return rows;
+  }
+
+  /** Returns the formatted SQL with named parameters. */
+  @Override
+  public String toString() {
+    Settings readable =
+        new Settings().withRenderFormatted(true).withRenderQuotedNames(RenderQuotedNames.NEVER);
+    return query == null ? text : DSL.using(SQLDialect.POSTGRES, readable).renderNamedParams(query);
   }
 }

@@ -2,15 +2,23 @@ package dev.handofffence.internal.sql;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.jooq.DataType;
 import org.jooq.Field;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
+import org.jooq.types.YearToSecond;
 
 /**
  * Sums with the database's clock. Times that travel do so as a number of seconds, which is exact to
  * the microsecond until the year 2255 and needs neither a zone nor an object.
  */
 public final class Times {
+
+  private static final DataType<Duration> INTERVAL =
+      SQLDataType.INTERVAL.asConvertedDataType(
+          Duration.class,
+          i -> i == null ? null : i.toDuration(),
+          d -> d == null ? null : YearToSecond.valueOf(d));
 
   private Times() {}
 
@@ -36,5 +44,23 @@ public final class Times {
   /** Returns the time that {@link #seconds} returned as a number; minus infinity is before all. */
   public static Field<Instant> since1970(Field<Double> seconds) {
     return SessionSettings.function("to_timestamp", SQLDataType.INSTANT, seconds);
+  }
+
+  public static Field<Instant> plusSeconds(Field<Instant> time, Field<? extends Number> seconds) {
+    return DSL.field("({0} + make_interval(secs => {1}))", SQLDataType.INSTANT, time, seconds);
+  }
+
+  public static Field<Instant> plusMicros(Field<Instant> time, Field<Long> micros) {
+    return plus(time, ofMicros(micros));
+  }
+
+  /** Converts microseconds to an interval. */
+  public static Field<Duration> ofMicros(Field<Long> micros) {
+    return DSL.field("({0} * interval '1 microsecond')", INTERVAL, micros);
+  }
+
+  /** Subtracts an interval. */
+  public static Field<Instant> minus(Field<Instant> time, Field<Duration> interval) {
+    return DSL.field("({0} - {1})", SQLDataType.INSTANT, time, interval);
   }
 }

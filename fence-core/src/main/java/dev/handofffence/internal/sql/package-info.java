@@ -1,4 +1,32 @@
-/** How SQL is sent and answers are read; no other package does either. */
+/**
+ * Renders jOOQ statements once, executes several of them per round trip, and decodes the results.
+ *
+ * <p>Declare parameters, result columns and statements as constants of a class named {@code *Sql}:
+ *
+ * <pre>{@code
+ * static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
+ * static final Field<Integer> LEASES = count().as("leases");
+ * static final Statement COUNT =
+ *     Statement.ofRows(select(LEASES).from(DISPATCH).where(DISPATCH.LEASE_OWNER.eq(OWNER)));
+ * static final Script SCRIPT = Script.of(PREAMBLE, COUNT);
+ *
+ * Results results = new RoundTrip().add(SCRIPT, new Binds().set(OWNER, id)).send(connection, null);
+ * int leases = results.of(COUNT).single().get(LEASES);
+ * }</pre>
+ *
+ * <ul>
+ *   <li>CTEs and derived tables: keep the jOOQ object and use {@code Columns.column(cte, FIELD)},
+ *       which checks name and type when the statement is built. {@code Columns.named} declares a
+ *       computed column.
+ *   <li>Batches: declare an {@code ArrayColumn} per column and combine them in an {@code
+ *       ArrayTable}.
+ *   <li>Savepoints: {@code NamedSavepoint}.
+ *   <li>Shared fragments: {@code Conditions}, {@code Times} and {@code SessionSettings}.
+ * </ul>
+ *
+ * <p>{@code SqlSnapshotTest} compares the statements with the files in {@code src/test/sql}. Run it
+ * with {@code -Dfence.docs.write=true} after a change, and review the diff.
+ */
 @NullMarked
 package dev.handofffence.internal.sql;
 

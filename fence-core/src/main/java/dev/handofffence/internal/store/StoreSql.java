@@ -13,6 +13,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import java.util.List;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -50,7 +51,7 @@ public final class StoreSql {
           SessionSettings.setLocally(IDLE_TIMEOUT, inline("60000")));
 
   /** Microseconds that an exclusive lock may be waited for. */
-  public static final String LOCK_TIMEOUT = "patience";
+  public static final Param<Long> LOCK_TIMEOUT = param("lock_timeout_micros", SQLDataType.BIGINT);
 
   private static final Param<UUID> STORE_ID = param("store_id", SQLDataType.UUID);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
@@ -90,7 +91,7 @@ public final class StoreSql {
 
   /** Binds what {@link #IS_OURS} and {@link #epochNo} need. */
   public static Binds bind(Binds binds, StoreIdentity store) {
-    return binds.set("store_id", store.storeId()).set("epoch", store.epoch());
+    return binds.set(STORE_ID, store.storeId()).set(EPOCH, store.epoch());
   }
 
   /**
@@ -104,9 +105,7 @@ public final class StoreSql {
                 name("durable", "lock_exclusively"),
                 SQLDataType.OTHER,
                 key,
-                field(
-                    "{0} * interval '1 microsecond'",
-                    SQLDataType.OTHER, param(LOCK_TIMEOUT, SQLDataType.BIGINT)))));
+                Times.ofMicros(LOCK_TIMEOUT))));
   }
 
   /** Returns the store of the rows of {@link #READ}; null when there is none. */
@@ -137,5 +136,11 @@ public final class StoreSql {
 
   private static Field<String> set(String setting, String value) {
     return SessionSettings.setLocally(setting, inline(value));
+  }
+
+  /** Makes one scope visible to row-level security until the transaction ends. */
+  public static Field<String> setScope(Field<Long> scopeKey) {
+    return SessionSettings.setLocally(
+        SCOPES, field("'{' || {0} || '}'", SQLDataType.VARCHAR, scopeKey));
   }
 }

@@ -1,0 +1,28 @@
+package dev.handofffence.internal.sql;
+
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Record1;
+import org.jooq.Select;
+import org.jooq.impl.DSL;
+
+/** Predicates that the jOOQ DSL cannot express in the form that the planner needs. */
+public final class Conditions {
+
+  private Conditions() {}
+
+  /** Treats null as false. Also keeps the planner from choosing an index for the condition. */
+  public static Condition isTrue(Condition condition) {
+    return DSL.condition("({0}) is true", condition);
+  }
+
+  /** Matches if the condition is false or null. */
+  public static Condition isNotTrue(Condition condition) {
+    return DSL.condition("({0}) is not true", condition);
+  }
+
+  /** Like {@code IN}, but evaluates the subquery once and then looks up each key. */
+  public static <T> Condition inArray(Field<T> key, Select<? extends Record1<T>> keys) {
+    return DSL.condition("{0} = any (array ({1}))", key, keys);
+  }
+}

@@ -1,0 +1,49 @@
+package dev.handofffence.internal.sql;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** The results of one round trip, looked up by the statement that produced them. */
+public final class Results extends java.util.AbstractList<Rows> {
+
+  private final List<Rows> results;
+
+  Results(List<Rows> results) {
+    this.results = results;
+  }
+
+  /**
+   * Returns the rows of a query.
+   *
+   * @throws IllegalArgumentException unless the round trip executed the query exactly once
+   */
+  public Rows of(Statement query) {
+    List<Rows> found = all(query);
+    if (found.size() != 1) {
+      throw new IllegalArgumentException(
+          "Expected one result, but found " + found.size() + " for: " + query.text());
+    }
+    return found.get(0);
+  }
+
+  /** Returns one result for each execution of a query, in order; empty if it was not executed. */
+  public List<Rows> all(Statement query) {
+    List<Rows> found = new ArrayList<>(1);
+    for (Rows rows : results) {
+      if (rows.isResultOf(query)) {
+        found.add(rows);
+      }
+    }
+    return found;
+  }
+
+  @Override
+  public Rows get(int index) {
+    return results.get(index);
+  }
+
+  @Override
+  public int size() {
+    return results.size();
+  }
+}

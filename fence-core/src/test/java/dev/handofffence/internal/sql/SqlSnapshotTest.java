@@ -1,0 +1,134 @@
+package dev.handofffence.internal.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Compares the constant statements of every {@code *Sql} class with {@code src/test/sql}. */
+class SqlSnapshotTest {
+
+  private static final Path SOURCES = Path.of("src/main/java");
+  private static final Path SNAPSHOTS = Path.of("src/test/sql");
+  private static final String HINT =
+      "run SqlSnapshotTest with -Dfence.docs.write=true and review the diff";
+
+  /** Statements with a constant of their own, and those already printed, are referenced by name. */
+  private final IdentityHashMap<Object, String> names = new IdentityHashMap<>();
+
+  @Test
+  void renderedSql_matchesSnapshots() throws Exception {
+    Map<Path, String> rendered = renderAll();
+    if (Boolean.getBoolean("fence.docs.write")) {
+      write(rendered);
+    }
+
+    assertThat(files(SNAPSHOTS, ".sql")).as(HINT).isNotEmpty().hasSameElementsAs(rendered.keySet());
+    rendered.forEach((file, sql) -> assertThat(file).as(HINT).hasContent(sql));
+  }
+
+  private Map<Path, String> renderAll() throws Exception {
+    Map<Path, Map<String, Object>> classes = new LinkedHashMap<>();
+    for (Path source : files(SOURCES, "Sql.java")) {
+      Class<?> type =
+          Class.forName(
+              SOURCES
+                  .relativize(source)
+                  .toString()
+                  .replace(".java", "")
+                  .replaceAll("[/\\\\]", "."));
+      Map<String, Object> constants = fields(type.getSimpleName(), type, null);
+      constants.forEach((name, value) -> names.putIfAbsent(value, name));
+      classes.put(
+          SNAPSHOTS
+              .resolve(source.getName(source.getNameCount() - 2))
+              .resolve(type.getSimpleName() + ".sql"),
+          constants);
+    }
+    Map<Path, String> rendered = new TreeMap<>();
+    classes.forEach(
+        (file, constants) -> {
+          String sql = renderEach(constants);
+          if (!sql.isEmpty()) {
+            rendered.put(file, sql.replaceAll(" +\n", "\n").strip() + "\n");
+          }
+        });
+    return rendered;
+  }
+
+  private String renderEach(Map<String, Object> values) {
+    StringBuilder sql = new StringBuilder();
+    values.forEach((name, value) -> sql.append(render(name, value)));
+    return sql.toString();
+  }
+
+  private String render(String name, Object value) {
+    if (value instanceof Statement) {
+      String first = names.computeIfAbsent(value, unused -> name);
+      return "-- " + name + (first.equals(name) ? "\n" + value + ";\n\n" : ": " + first + "\n");
+    }
+    if (value instanceof Script script) {
+      return render(name, script.statements()).strip() + "\n\n";
+    }
+    Map<String, Object> children = value instanceof Map ? new TreeMap<>() : new LinkedHashMap<>();
+    if (value instanceof List<?> list) {
+      list.forEach(child -> children.put(name + "[" + children.size() + "]", child));
+    } else if (value instanceof Map<?, ?> map && !(map instanceof ConcurrentMap)) { // not caches
+      map.forEach((key, child) -> children.put(name + "[" + key + "]", child));
+    } else if (value != null
+        && value.getClass().getName().startsWith("dev.handofffence.internal.")) {
+      children.putAll(fields(name, value.getClass(), value));
+    }
+    return renderEach(children);
+  }
+
+  /** Returns the fields of an instance, or the constants of a class and its nested classes. */
+  private static Map<String, Object> fields(
+      String prefix, Class<?> type, @Nullable Object instance) {
+    Map<String, Object> values = new TreeMap<>();
+    for (Field field : type.getDeclaredFields()) {
+      if (!field.isSynthetic() && Modifier.isStatic(field.getModifiers()) == (instance == null)) {
+        field.setAccessible(true);
+        try {
+          values.put(prefix + "." + field.getName(), field.get(instance));
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+    if (instance == null) {
+      for (Class<?> nested : type.getDeclaredClasses()) {
+        values.putAll(fields(prefix + "." + nested.getSimpleName(), nested, null));
+      }
+    }
+    return values;
+  }
+
+  private static void write(Map<Path, String> rendered) throws IOException {
+    for (Path old : files(Files.createDirectories(SNAPSHOTS), ".sql")) {
+      Files.delete(old);
+    }
+    for (Map.Entry<Path, String> file : rendered.entrySet()) {
+      Files.createDirectories(file.getKey().getParent());
+      Files.writeString(file.getKey(), file.getValue());
+    }
+  }
+
+  private static List<Path> files(Path root, String suffix) throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+    }
+  }
+}

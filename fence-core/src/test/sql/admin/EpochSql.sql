@@ -1,0 +1,39 @@
+-- EpochSql.ROTATE[0]
+select pg_catalog.set_config('synchronous_commit', 'on', true);
+
+-- EpochSql.ROTATE[1]
+select durable.lock_exclusively(
+  7521414230330205697,
+  (:lock_timeout_micros * interval '1 microsecond')
+);
+
+-- EpochSql.ROTATE[2]
+with
+  activated as (
+    update durable.store
+    set
+      active_epoch = cast(:next_epoch as uuid),
+      epoch_no = (durable.store.epoch_no + 1)
+    where (
+      durable.store.active_epoch = cast(:expected_epoch as uuid)
+      and durable.store.min_writer_version <= 1
+      and durable.store.schema_version >= 1
+    )
+    returning durable.store.epoch_no
+  )
+insert into durable.epoch (
+  epoch_no,
+  epoch,
+  previous_epoch,
+  actor,
+  reason
+)
+select
+  activated.epoch_no,
+  cast(:next_epoch as uuid),
+  cast(:expected_epoch as uuid),
+  :actor,
+  :reason
+from activated;
+
+-- EpochSql.ROTATE[3]: StoreSql.READ

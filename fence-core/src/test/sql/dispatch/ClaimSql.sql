@@ -1,0 +1,145 @@
+-- ClaimSql.CLAIM
+with
+  leased as (
+    update durable.dispatch
+    set
+      state = cast('leased' as durable.dispatch_state),
+      lease_owner = cast(:owner as uuid),
+      lease_generation = (durable.dispatch.lease_generation + 1),
+      attempt = (durable.dispatch.attempt + 1),
+      revision = (durable.dispatch.revision + 1),
+      leased_at = pg_catalog.clock_timestamp(),
+      lease_expires_at = least(
+        (pg_catalog.clock_timestamp() + durable.contract.lease_duration),
+        durable.dispatch.deadline_at
+      )
+    from durable.contract
+    where (
+      (durable.dispatch.ctid = any (array (select r.at
+      from
+        unnest(cast(
+          :contracts
+          as bigint[]
+        ), cast(
+          :lane_scopes
+          as bigint[]
+        ), cast(
+          :ranks
+          as smallint[]
+        ), cast(
+          :reached
+          as double precision[]
+        )) with ordinality as lane (
+          contracts,
+          lane_scopes,
+          ranks,
+          reached,
+          number
+        ),
+        lateral (
+          select r.ctid as at
+          from durable.dispatch as r
+          where (
+            r.state = cast('ready' as durable.dispatch_state)
+            and r.epoch_no = (
+              select durable.store.epoch_no
+              from durable.store
+              where (
+                durable.store.store_id = cast(:store_id as uuid)
+                and durable.store.active_epoch = cast(:epoch as uuid)
+                and durable.store.schema_version >= 1
+                and durable.store.min_writer_version <= 1
+                and durable.store.min_reader_version <= durable.store.min_writer_version
+                and durable.store.min_writer_version <= durable.store.schema_version
+              )
+            )
+            and r.contract_key = lane.contracts
+            and r.scope_key = lane.lane_scopes
+            and r.rank = lane.ranks
+            and r.due_at >= pg_catalog.to_timestamp(lane.reached)
+            and r.due_at <= pg_catalog.now()
+            and ((least(r.deadline_at, r.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
+          )
+          order by r.due_at
+          fetch next :most_of_a_lane rows only
+          for update skip locked
+        ) as r
+      fetch next :places rows only)))
+      and durable.contract.contract_key = durable.dispatch.contract_key
+      and ((least(durable.dispatch.deadline_at, durable.dispatch.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
+    )
+    returning
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_generation,
+      durable.dispatch.attempt,
+      durable.dispatch.contract_key,
+      durable.dispatch.rank,
+      durable.dispatch.epoch_no,
+      durable.dispatch.due_at,
+      durable.dispatch.leased_at,
+      durable.dispatch.lease_expires_at,
+      durable.dispatch.lease_owner
+  ),
+  granted as (
+    insert into durable.permit (
+      granted_at,
+      scope_key,
+      lease_generation,
+      attempt,
+      epoch_no,
+      work_id,
+      lease_owner
+    )
+    select
+      leased.leased_at,
+      leased.scope_key,
+      leased.lease_generation,
+      leased.attempt,
+      leased.epoch_no,
+      leased.work_id,
+      leased.lease_owner
+    from leased
+    returning durable.permit.work_id
+  )
+select
+  leased.scope_key,
+  leased.work_id,
+  leased.lease_generation,
+  leased.attempt,
+  leased.contract_key,
+  leased.rank,
+  pg_catalog.date_part('epoch', leased.due_at),
+  pg_catalog.date_part(
+    'epoch',
+    (leased.lease_expires_at - leased.leased_at)
+  ),
+  accepted.payload,
+  accepted.fingerprint,
+  accepted.idempotency_key,
+  accepted.headers,
+  pg_catalog.date_part(
+    'epoch',
+    (leased.leased_at - leased.due_at)
+  )
+from
+  leased,
+  lateral (
+    select durable.work.payload, durable.work.fingerprint, durable.work.idempotency_key, durable.work.headers
+    from durable.work
+    where (
+      durable.work.scope_key = leased.scope_key
+      and durable.work.work_id = leased.work_id
+    )
+    offset 0 rows
+  ) as accepted;
+
+-- ClaimSql.NAMES
+select durable.scope.scope_key, durable.scope.scope_id
+from durable.scope
+where durable.scope.scope_key = any (
+  cast(
+    :unnamed
+    as bigint[]
+  )
+);

@@ -1,0 +1,98 @@
+-- LateSql.KEEP
+with
+  own as materialized (
+    select
+      durable.permit.lease_generation,
+      (
+        (
+          cast(durable.permit.state as varchar) = :told
+          and coalesce(durable.permit.code, '') = :code
+        )
+        or (
+          :told = 'applied'
+          and coalesce(durable.permit.code, '') = 'succeeded_after_deadline'
+        )
+      ) as is_repeated,
+      (
+        durable.permit.state = cast('unresolved' as durable.permit_state)
+        and :told = 'no_effect'
+      ) as is_cleared
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = cast(:work_id as uuid)
+      and durable.permit.lease_generation = :generation
+      and durable.permit.lease_owner = cast(:owner as uuid)
+      and (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      ) is not null
+    )
+  ),
+  settled as (
+    update durable.permit
+    set
+      state = cast('no_effect' as durable.permit_state),
+      settled_at = pg_catalog.clock_timestamp(),
+      code = :code
+    from own
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = cast(:work_id as uuid)
+      and durable.permit.lease_generation = own.lease_generation
+      and own.is_cleared
+      and durable.permit.state = cast('unresolved' as durable.permit_state)
+    )
+    returning durable.permit.work_id
+  ),
+  recorded as (
+    insert into durable.work_event (
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code
+    )
+    select
+      :scope_key,
+      own.lease_generation,
+      cast(:work_id as uuid),
+      'quarantined',
+      case
+        when :code = '' then 'succeeded'
+        else :code
+      end
+    from own
+    where not (own.is_repeated)
+    returning durable.work_event.work_id
+  )
+select
+  own.is_repeated,
+  coalesce(
+    (
+      select cast(durable.dispatch.state as varchar)
+      from durable.dispatch
+      where (
+        durable.dispatch.scope_key = :scope_key
+        and durable.dispatch.work_id = cast(:work_id as uuid)
+      )
+    ),
+    (
+      select cast(durable.work.final_state as varchar)
+      from durable.work
+      where (
+        durable.work.scope_key = :scope_key
+        and durable.work.work_id = cast(:work_id as uuid)
+      )
+    ),
+    'succeeded'
+  )
+from own;

@@ -1,0 +1,108 @@
+-- RenewSql.READ
+select
+  given.number,
+  pg_catalog.date_part(
+    'epoch',
+    (r.lease_expires_at - pg_catalog.clock_timestamp())
+  ),
+  (r.cancel_requested_at is not null)
+from
+  unnest(cast(
+    :scope_keys
+    as bigint[]
+  ), cast(
+    :work_ids
+    as uuid[]
+  ), cast(
+    :generations
+    as int[]
+  )) with ordinality as given (scope_keys, work_ids, generations, number),
+  lateral (
+    select r.lease_expires_at, r.cancel_requested_at
+    from durable.dispatch as r
+    where (
+      r.scope_key = given.scope_keys
+      and r.work_id = given.work_ids
+      and r.lease_generation = given.generations
+      and r.epoch_no = (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      )
+      and (((
+        r.state = cast('leased' as durable.dispatch_state)
+        and r.lease_owner = cast(:owner as uuid)
+        and r.lease_expires_at > pg_catalog.clock_timestamp()
+      )) is true)
+    )
+    offset 0 rows
+  ) as r;
+
+-- RenewSql.RENEW
+update durable.dispatch
+set
+  lease_expires_at = least(
+    (pg_catalog.clock_timestamp() + durable.contract.lease_duration),
+    (durable.dispatch.leased_at + durable.contract.attempt_timeout),
+    durable.dispatch.deadline_at
+  )
+from
+  (
+    select r.scope_key, r.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      ), cast(
+        :work_ids
+        as uuid[]
+      ), cast(
+        :generations
+        as int[]
+      )) with ordinality as given (scope_keys, work_ids, generations, number),
+      lateral (
+        select r.scope_key, r.work_id
+        from durable.dispatch as r
+        where (
+          r.scope_key = given.scope_keys
+          and r.work_id = given.work_ids
+          and r.lease_generation = given.generations
+          and r.epoch_no = (
+            select durable.store.epoch_no
+            from durable.store
+            where (
+              durable.store.store_id = cast(:store_id as uuid)
+              and durable.store.active_epoch = cast(:epoch as uuid)
+              and durable.store.schema_version >= 1
+              and durable.store.min_writer_version <= 1
+              and durable.store.min_reader_version <= durable.store.min_writer_version
+              and durable.store.min_writer_version <= durable.store.schema_version
+            )
+          )
+          and (((
+            r.state = cast('leased' as durable.dispatch_state)
+            and r.lease_owner = cast(:owner as uuid)
+            and r.lease_expires_at > pg_catalog.clock_timestamp()
+          )) is true)
+          and r.lease_expires_at < (pg_catalog.clock_timestamp() + (
+            select durable.contract.lease_duration
+            from durable.contract
+            where durable.contract.contract_key = r.contract_key
+          ) * 2 / 3)
+        )
+        for no key update skip locked
+      ) as r
+  ) as held,
+  durable.contract
+where (
+  (durable.dispatch.scope_key = any (array [held.scope_key]))
+  and durable.dispatch.work_id = held.work_id
+  and durable.contract.contract_key = durable.dispatch.contract_key
+);

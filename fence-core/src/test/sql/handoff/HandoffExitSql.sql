@@ -1,0 +1,228 @@
+-- HandoffExitSql.BACK_TO_CALLBACK
+ROLLBACK TO SAVEPOINT durable_cb;
+
+-- HandoffExitSql.BACK_TO_CHECK
+ROLLBACK TO SAVEPOINT durable_check;
+
+-- HandoffExitSql.BACK_TO_OPERATION
+ROLLBACK TO SAVEPOINT durable_op;
+
+-- HandoffExitSql.CHECK
+select
+  (1 / case
+    when (
+      (
+        select (
+          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+          and (
+            durable.dispatch.deadline_at is null
+            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
+          )
+        )
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = :scope_key
+          and durable.dispatch.work_id = cast(:work_id as uuid)
+        )
+      )
+      and coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+      and coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) = :mark
+      and current_user = :user
+      and pg_catalog.current_setting('search_path') = :search_path
+      and pg_catalog.current_setting('transaction_read_only') = 'off'
+      and cast(
+        cast(
+          pg_catalog.pg_current_xact_id()
+          as varchar
+        )
+        as bigint
+      ) = :transaction_id
+    ) then 1
+    else 0
+  end),
+  pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (:prior_scopes <> '')
+  ),
+  pg_catalog.set_config('durable.handoff', :prior_marker, true);
+
+-- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_COMMIT[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_COMMIT[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.CHECK_AND_COMMIT[4]
+COMMIT;
+
+-- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.RESTORE
+-- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.LOOK[0]: HandoffExitSql.BACK_TO_CHECK
+-- HandoffExitSql.LOOK[1]: HandoffExitSql.READ_SESSION
+
+-- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[1]
+select
+  ((
+    select count(*)
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+  ) > 0) as work,
+  ((
+    select count(*)
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = cast(:work_id as uuid)
+    )
+  ) > 0) as dispatch,
+  ((
+    select count(*)
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = cast(:work_id as uuid)
+      and durable.permit.lease_generation = :lease_generation
+    )
+  ) > 0) as permit;
+
+-- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[2]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.READ_SESSION
+select
+  coalesce(
+    pg_catalog.current_setting('durable.scopes', true),
+    ''
+  ) as scopes,
+  coalesce(
+    pg_catalog.current_setting('durable.handoff', true),
+    ''
+  ) as marker,
+  current_user as role_name,
+  pg_catalog.current_setting('search_path') as path,
+  pg_catalog.current_setting('transaction_read_only') as read_only,
+  pg_catalog.current_setting('synchronous_commit') as synchronous,
+  cast(
+    cast(
+      pg_catalog.pg_current_xact_id()
+      as varchar
+    )
+    as bigint
+  ) as transaction_id,
+  ('0' in (
+    pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
+    pg_catalog.current_setting('idle_in_transaction_session_timeout')
+  )) as unbounded;
+
+-- HandoffExitSql.READ_STORE_AND_WITHDRAW[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.READ_STORE_AND_WITHDRAW[1]: StoreSql.READ
+-- HandoffExitSql.READ_STORE_AND_WITHDRAW[2]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.READ_STORE_AND_WITHDRAW[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.REFUSE[1]
+select case
+  when (
+    durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+    and durable.dispatch.deadline_at <= pg_catalog.clock_timestamp()
+  ) then 'DEADLINE_PASSED'
+  else 'LEASE_EXPIRED'
+end as refusal
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
+);
+
+-- HandoffExitSql.REFUSE[2]: HandoffExitSql.RESTORE
+-- HandoffExitSql.REFUSE[3]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.REFUSE[4]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.RELEASE_CALLBACK
+RELEASE SAVEPOINT durable_cb;
+
+-- HandoffExitSql.RELEASE_OPERATION
+RELEASE SAVEPOINT durable_op;
+
+-- HandoffExitSql.RESTORE
+select
+  (1 / case
+    when (
+      coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark
+      and cast(
+        cast(
+          pg_catalog.pg_current_xact_id()
+          as varchar
+        )
+        as bigint
+      ) = :transaction_id
+    ) then 1
+    else 0
+  end),
+  pg_catalog.set_config('durable.scopes', :prior_scopes, true),
+  pg_catalog.set_config('durable.handoff', :prior_marker, true);
+
+-- HandoffExitSql.SET_CHECK
+SAVEPOINT durable_check;
+
+-- HandoffExitSql.UNDO[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.UNDO[1]: HandoffExitSql.RESTORE
+-- HandoffExitSql.UNDO[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.UNDO[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.WITHDRAW[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.WITHDRAW[1]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[1]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[2]
+select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
+
+-- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[1]
+select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
+
+-- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[2]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.WITHDRAW_CALLBACK[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.WITHDRAW_CALLBACK[1]
+select (1 / case
+  when (
+    coalesce(
+      pg_catalog.current_setting('durable.handoff', true),
+      ''
+    ) <> :mark
+    and cast(
+      cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      )
+      as bigint
+    ) = :transaction_id
+  ) then 1
+  else 0
+end);
+
+-- HandoffExitSql.WITHDRAW_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION

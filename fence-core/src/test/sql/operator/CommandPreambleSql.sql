@@ -1,0 +1,15 @@
+-- CommandPreambleSql.SHOW
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    (('{' || cast(:scope_key as varchar)) || '}'),
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);

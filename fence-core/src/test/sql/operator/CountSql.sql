@@ -1,0 +1,63 @@
+-- CountSql.COUNT[0]: SearchSql.SHOW
+-- CountSql.COUNT[1]
+select
+  durable.contract.name,
+  state,
+  code,
+  cast(
+    count(*)
+    as bigint
+  ) as number,
+  (pg_catalog.clock_timestamp() - min(since)) as age
+from
+  unnest(cast(
+    :scope_keys
+    as bigint[]
+  )) as given (scope_key),
+  lateral (
+    select
+      durable.dispatch.contract_key,
+      case
+        when durable.dispatch.epoch_no < (
+          select durable.store.epoch_no
+          from durable.store
+        ) then 'suspended'
+        else cast(durable.dispatch.state as text)
+      end as state,
+      case
+        when durable.dispatch.state = cast('suspended' as durable.dispatch_state) then cast(durable.dispatch.reason as text)
+        when durable.dispatch.epoch_no < (
+          select durable.store.epoch_no
+          from durable.store
+        ) then 'epoch_changed'
+        when durable.dispatch.attempt > 0 then (
+          select durable.permit.code
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.dispatch.scope_key
+            and durable.permit.work_id = durable.dispatch.work_id
+            and durable.permit.code is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        )
+      end as code,
+      coalesce(durable.dispatch.leased_at, durable.dispatch.due_at) as since
+    from durable.dispatch
+    where durable.dispatch.scope_key = given.scope_key
+    union all
+    select
+      durable.work.contract_key,
+      cast(durable.work.final_state as text),
+      durable.work.code,
+      durable.work.finished_at
+    from durable.work
+    where (
+      durable.work.scope_key = given.scope_key
+      and durable.work.final_state is not null
+      and durable.work.payload is not null
+    )
+  ) as works
+    join durable.contract
+      on durable.contract.contract_key = works.contract_key
+group by durable.contract.name, state, code;

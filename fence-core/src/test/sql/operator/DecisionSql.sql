@@ -1,0 +1,813 @@
+-- DecisionSql.DECIDE[0]
+with
+  held as materialized (
+    select
+      dispatch.scope_key,
+      dispatch.work_id,
+      dispatch.contract_key,
+      (
+        select durable.store.epoch_no
+        from durable.store
+      ) as epoch_no,
+      dispatch.state,
+      dispatch.attempt,
+      dispatch.lost_lease_count,
+      dispatch.decode_failure_count,
+      dispatch.due_at,
+      dispatch.reconcile_at,
+      dispatch.deadline_at,
+      dispatch.start_deadline_at,
+      case
+        when :decision = 'canceled' then coalesce(
+          durable.dispatch.cancel_requested_at,
+          pg_catalog.clock_timestamp()
+        )
+        else durable.dispatch.cancel_requested_at
+      end as cancel_requested_at,
+      (
+        durable.dispatch.ambiguous
+        or (
+          :restored
+          and durable.dispatch.epoch_no < (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        )
+      ) as ambiguous,
+      :decision as exit,
+      cast(:kind as text) as code,
+      (cast(
+        :result
+        as bytea[]
+      ))[1] as result,
+      0 as number,
+      durable.work.enqueued_at,
+      pg_catalog.clock_timestamp() as now,
+      (durable.scope.disabled_at is not null) as disabled
+    from durable.dispatch
+      join durable.work
+        on (
+          durable.work.scope_key = durable.dispatch.scope_key
+          and durable.work.work_id = durable.dispatch.work_id
+        )
+      join durable.scope
+        on durable.scope.scope_key = durable.dispatch.scope_key
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = any (
+        cast(
+          :work_ids
+          as uuid[]
+        )
+      )
+    )
+  ),
+  facts as materialized (
+    select
+      held.*,
+      contract.*,
+      (held.state = cast('leased' as durable.dispatch_state)) as permitted,
+      (
+        held.state = cast('leased' as durable.dispatch_state)
+        and not (
+          held.exit in (
+            'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
+          )
+          or (
+            held.exit in ('succeeded')
+            and ((held.deadline_at <= held.now) is not true)
+          )
+        )
+      ) as unknown,
+      case
+        when (
+          held.exit in (
+            'claim_released', 'postponed', 'unavailable'
+          )
+          or (
+            held.exit in ('lost')
+            and held.lost_lease_count < 100
+          )
+        ) then (held.attempt - 1)
+        when held.exit in ('retried') then least(
+          held.attempt,
+          (contract.max_attempts - 1)
+        )
+        else held.attempt
+      end as counted
+    from
+      held,
+      lateral (
+        select
+          durable.contract.provider_safety,
+          durable.contract.max_attempts,
+          durable.contract.retry_initial,
+          durable.contract.retry_maximum,
+          durable.contract.lease_duration,
+          durable.contract.attempt_offsets
+        from durable.contract
+        where durable.contract.contract_key = held.contract_key
+        offset 0 rows
+      ) as contract
+  ),
+  judged as materialized (
+    select
+      facts.*,
+      (
+        not (facts.exit in ('not_applied'))
+        and (
+          facts.ambiguous
+          or facts.unknown
+        )
+      ) as doubt,
+      case
+        when (
+          facts.exit in (
+            'retry', 'unknown', 'succeeded'
+          )
+          and facts.attempt_offsets is not null
+        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.counted and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
+        when facts.exit in (
+          'retry', 'unknown', 'succeeded', 'lost'
+        ) then (facts.now + make_interval(secs => least(
+          pg_catalog.date_part('epoch', facts.retry_maximum),
+          (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
+            cast(2E0 as double precision),
+            least(
+              greatest(
+                cast(
+                  (facts.attempt - 1)
+                  as int
+                ),
+                0
+              ),
+              40
+            )
+          ))
+        )))
+        when facts.exit in ('postponed') then (facts.now + make_interval(secs => cast(5E0 as double precision)))
+        when facts.exit in ('unavailable') then (facts.now + make_interval(secs => least(
+          cast(6E1 as double precision),
+          pg_catalog.power(
+            cast(2E0 as double precision),
+            least(
+              greatest(
+                cast(facts.decode_failure_count as int),
+                0
+              ),
+              40
+            )
+          )
+        )))
+        else facts.now
+      end as retry_at
+    from facts
+  ),
+  decided as materialized (
+    select
+      judged.*,
+      case
+        when (
+          judged.exit in (
+            'succeeded', 'applied'
+          )
+          and not (judged.unknown)
+        ) then 'succeeded'
+        when (
+          judged.disabled
+          and not (judged.cancel_requested_at is not null)
+        ) then 'scope_disabled'
+        when (
+          judged.exit in ('unavailable')
+          and judged.decode_failure_count >= 9
+          and not (judged.cancel_requested_at is not null)
+        ) then 'contract_unavailable'
+        when (
+          judged.counted < judged.max_attempts
+          and ((judged.retry_at < coalesce(least(judged.deadline_at, judged.start_deadline_at), 'infinity')))
+          and not (
+            judged.cancel_requested_at is not null
+            or judged.exit in (
+              'no_effect', 'canceled'
+            )
+            or (
+              judged.doubt
+              and (
+                judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+              )
+            )
+            or (
+              judged.exit in ('not_applied')
+              and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+            )
+          )
+        ) then 'ready'
+        when (
+          judged.doubt
+          and judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+        ) then 'reconciliation_required'
+        when (
+          judged.doubt
+          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+        ) then 'manual_resolution'
+        when judged.doubt then 'ambiguous_outcome'
+        when judged.cancel_requested_at is not null then 'canceled'
+        when (
+          judged.exit in ('not_applied')
+          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+        ) then 'manual_resolution'
+        else 'failed'
+      end as next
+    from judged
+  ),
+  went_on as (
+    update durable.dispatch
+    set
+      state = case
+        when decided.next = 'ready' then cast('ready' as durable.dispatch_state)
+        else cast('suspended' as durable.dispatch_state)
+      end,
+      reason = case
+        when not (decided.next = 'ready') then cast(decided.next as durable.suspend_reason)
+      end,
+      due_at = case
+        when (
+          (
+            decided.exit in (
+              'claim_released', 'released'
+            )
+            and decided.next = 'ready'
+          )
+          or (
+            decided.state = cast('suspended' as durable.dispatch_state)
+            and not (decided.next = 'ready')
+          )
+        ) then decided.due_at
+        when decided.next = 'ready' then decided.retry_at
+        else decided.now
+      end,
+      reconcile_at = case
+        when (
+          decided.doubt
+          and not (decided.next = 'ready')
+          and decided.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+        ) then coalesce(
+          decided.reconcile_at,
+          (decided.now + greatest(decided.retry_initial, decided.lease_duration))
+        )
+      end,
+      reconcile_count = case
+        when decided.next = 'ready' then 0
+        else durable.dispatch.reconcile_count
+      end,
+      epoch_no = decided.epoch_no,
+      revision = (durable.dispatch.revision + 1),
+      attempt = decided.counted,
+      lost_lease_count = case
+        when (
+          decided.exit in ('lost')
+          and durable.dispatch.lost_lease_count < 100
+        ) then (durable.dispatch.lost_lease_count + 1)
+        else durable.dispatch.lost_lease_count
+      end,
+      decode_failure_count = case
+        when decided.exit in ('unavailable') then (durable.dispatch.decode_failure_count + 1)
+        else 0
+      end,
+      ambiguous = decided.doubt,
+      cancel_requested_at = decided.cancel_requested_at,
+      start_deadline_at = decided.start_deadline_at,
+      lease_owner = cast(null as uuid),
+      leased_at = null,
+      lease_expires_at = null
+    from decided
+    where (
+      (durable.dispatch.scope_key = any (array [decided.scope_key]))
+      and durable.dispatch.work_id = decided.work_id
+      and decided.next not in (
+        'succeeded', 'failed', 'canceled'
+      )
+    )
+    returning
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_generation,
+      durable.dispatch.revision,
+      durable.dispatch.deadline_at,
+      decided.state,
+      decided.number,
+      decided.exit,
+      case
+        when (
+          decided.exit in ('succeeded')
+          and decided.unknown
+        ) then 'succeeded_after_deadline'
+        else decided.code
+      end as code,
+      decided.result,
+      decided.now,
+      decided.permitted,
+      decided.unknown,
+      decided.next
+  ),
+  ended as (
+    delete from durable.dispatch
+    using decided
+    where (
+      (durable.dispatch.scope_key = any (array [decided.scope_key]))
+      and durable.dispatch.work_id = decided.work_id
+      and decided.next in (
+        'succeeded', 'failed', 'canceled'
+      )
+    )
+    returning
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_generation,
+      durable.dispatch.revision,
+      durable.dispatch.deadline_at,
+      decided.state,
+      decided.number,
+      decided.exit,
+      case
+        when (
+          decided.exit in ('succeeded')
+          and decided.unknown
+        ) then 'succeeded_after_deadline'
+        else decided.code
+      end as code,
+      decided.result,
+      decided.now,
+      decided.permitted,
+      decided.unknown,
+      decided.next
+  ),
+  done as materialized (
+    select went_on.*
+    from went_on
+    union all
+    select ended.*
+    from ended
+  ),
+  closed as (
+    update durable.work
+    set
+      final_state = cast(done.next as durable.final_state),
+      finished_at = done.now,
+      revision = (done.revision + 1),
+      code = done.code,
+      deadline_at = done.deadline_at
+    from done
+    where (
+      (durable.work.scope_key = any (array [done.scope_key]))
+      and durable.work.work_id = done.work_id
+      and done.next in (
+        'failed', 'canceled'
+      )
+    )
+    returning durable.work.work_id
+  ),
+  told as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      reason
+    )
+    select
+      done.now,
+      done.scope_key,
+      done.lease_generation,
+      done.work_id,
+      'suspended',
+      done.code,
+      done.next
+    from done
+    where (
+      done.exit in (
+        'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
+        'unknown', 'lost', 'expired'
+      )
+      and done.next not in (
+        'succeeded', 'failed', 'canceled'
+      )
+      and done.next <> 'ready'
+    )
+    returning durable.work_event.work_id
+  ),
+  settled as (
+    update durable.permit
+    set
+      state = case
+        when done.exit = 'not_applied' then cast('no_effect' as durable.permit_state)
+        else cast('applied' as durable.permit_state)
+      end,
+      settled_at = done.now,
+      code = done.code,
+      result = done.result
+    from done
+    where (
+      (durable.permit.scope_key = any (array [done.scope_key]))
+      and durable.permit.work_id = done.work_id
+      and durable.permit.state = cast('unresolved' as durable.permit_state)
+      and (
+        done.exit = 'not_applied'
+        or (
+          done.exit = 'applied'
+          and durable.permit.lease_generation = (
+            select max(other.lease_generation)
+            from durable.permit as other
+            where (
+              other.scope_key = durable.permit.scope_key
+              and other.work_id = durable.permit.work_id
+              and other.state = cast('unresolved' as durable.permit_state)
+            )
+          )
+        )
+      )
+    )
+    returning durable.permit.work_id
+  ),
+  made as (
+    insert into durable.permit (
+      scope_key,
+      work_id,
+      lease_generation,
+      attempt,
+      epoch_no,
+      state,
+      granted_at,
+      settled_at,
+      code,
+      result
+    )
+    select
+      done.scope_key,
+      done.work_id,
+      (done.lease_generation + 1),
+      0,
+      (
+        select durable.store.epoch_no
+        from durable.store
+      ),
+      cast('applied' as durable.permit_state),
+      done.now,
+      done.now,
+      done.code,
+      done.result
+    from done
+    where (
+      done.exit = 'applied'
+      and (not exists (select 1 as one
+      from durable.permit
+      where (
+        durable.permit.scope_key = done.scope_key
+        and durable.permit.work_id = done.work_id
+        and durable.permit.state = cast('unresolved' as durable.permit_state)
+      )))
+    )
+    returning durable.permit.work_id
+  ),
+  explained as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      done.now,
+      :scope_key,
+      done.lease_generation,
+      done.work_id,
+      :kind,
+      done.next,
+      :actor,
+      :reason
+    from done
+    returning durable.work_event.work_id
+  )
+select done.next
+from done;
+
+-- DecisionSql.KEEP[0]
+with
+  kept as (
+    update durable.dispatch
+    set
+      epoch_no = (
+        select durable.store.epoch_no
+        from durable.store
+      ),
+      ambiguous = (
+        durable.dispatch.ambiguous
+        or (
+          :restored
+          and durable.dispatch.epoch_no < (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        )
+      ),
+      cancel_requested_at = case
+        when :decision = 'canceled' then coalesce(
+          durable.dispatch.cancel_requested_at,
+          pg_catalog.clock_timestamp()
+        )
+        else durable.dispatch.cancel_requested_at
+      end,
+      reconcile_at = case
+        when (
+          durable.dispatch.state = cast('suspended' as durable.dispatch_state)
+          and (
+            durable.dispatch.ambiguous
+            or (
+              :restored
+              and durable.dispatch.epoch_no < (
+                select durable.store.epoch_no
+                from durable.store
+              )
+            )
+          )
+          and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+        ) then coalesce(
+          durable.dispatch.reconcile_at,
+          (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))
+        )
+      end,
+      revision = (durable.dispatch.revision + 1)
+    from durable.contract
+    where (
+      durable.contract.contract_key = durable.dispatch.contract_key
+      and durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = any (
+        cast(
+          :work_ids
+          as uuid[]
+        )
+      )
+    )
+    returning
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.lease_generation,
+      coalesce(
+        cast(durable.dispatch.reason as text),
+        cast(durable.dispatch.state as text)
+      ) as next,
+      pg_catalog.clock_timestamp() as now
+  ),
+  explained as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      kept.now,
+      :scope_key,
+      kept.lease_generation,
+      kept.work_id,
+      :kind,
+      kept.next,
+      :actor,
+      :reason
+    from kept
+    returning durable.work_event.work_id
+  )
+select kept.next
+from kept;
+
+-- DecisionSql.LOCK[0]
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+)
+order by durable.work.work_id
+for no key update;
+
+-- DecisionSql.LOCK[1]
+select durable.dispatch.work_id
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+)
+order by durable.dispatch.work_id
+for update;
+
+-- DecisionSql.READ[0]
+select
+  durable.work_state.work_id,
+  durable.scope.scope_id,
+  durable.work_state.idempotency_key,
+  durable.contract.name,
+  durable.contract.version,
+  durable.contract.provider_safety,
+  durable.contract.result_format,
+  durable.contract.max_attempts,
+  durable.work_state.state,
+  durable.work_state.reason,
+  case
+    when durable.work_state.state <> 'succeeded' then coalesce(
+      durable.work_state.code,
+      (
+        select durable.permit.code
+        from durable.permit
+        where (
+          durable.permit.scope_key = durable.work_state.scope_key
+          and durable.permit.work_id = durable.work_state.work_id
+          and durable.permit.code is not null
+        )
+        order by durable.permit.lease_generation desc
+        fetch next 1 rows only
+      )
+    )
+  end as code,
+  durable.work_state.revision,
+  durable.work_state.attempt,
+  durable.work_state.ambiguous,
+  durable.work_state.enqueued_at,
+  coalesce(
+    durable.work_state.finished_at,
+    case
+      when durable.work_state.state = 'suspended' then durable.work_state.due_at
+    end,
+    (
+      select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work_state.scope_key
+        and durable.permit.work_id = durable.work_state.work_id
+      )
+      order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    ),
+    durable.work_state.enqueued_at
+  ) as changed_at,
+  durable.work_state.due_at,
+  durable.work_state.lease_expires_at,
+  durable.work_state.deadline_at,
+  durable.work_state.cancel_requested_at,
+  (durable.work_state.epoch_no < (
+    select durable.store.epoch_no
+    from durable.store
+  )) is true as old_epoch,
+  (durable.work_state.deadline_at <= pg_catalog.clock_timestamp()) is true as deadline_passed,
+  (coalesce(
+    durable.work_state.start_deadline_at,
+    (durable.work_state.enqueued_at + durable.contract.max_age)
+  ) <= pg_catalog.clock_timestamp()) is true as last_start_passed
+from durable.work_state
+  join durable.contract
+    on durable.contract.contract_key = durable.work_state.contract_key
+  join durable.scope
+    on durable.scope.scope_key = durable.work_state.scope_key
+where (
+  durable.work_state.scope_key = :scope_key
+  and durable.work_state.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+);
+
+-- DecisionSql.REVIVE[0]
+insert into durable.dispatch (
+  scope_key,
+  work_id,
+  contract_key,
+  epoch_no,
+  revision,
+  lease_generation,
+  attempt,
+  due_at,
+  deadline_at,
+  start_deadline_at,
+  state,
+  reason,
+  notify_on_completion,
+  ambiguous
+)
+select
+  durable.work.scope_key,
+  durable.work.work_id,
+  durable.work.contract_key,
+  durable.epoch.epoch_no,
+  durable.work.revision,
+  (coalesce(last.lease_generation, 0) + 1),
+  coalesce(last.attempt, 0),
+  pg_catalog.clock_timestamp(),
+  durable.work.deadline_at,
+  (durable.work.enqueued_at + durable.contract.max_age),
+  cast('suspended' as durable.dispatch_state),
+  cast('ambiguous_outcome' as durable.suspend_reason),
+  durable.contract.notify_on_completion,
+  (
+    durable.work.finished_at < durable.epoch.activated_at
+    or coalesce(last.epoch_no, durable.epoch.epoch_no) < durable.epoch.epoch_no
+  )
+from durable.work
+  join durable.contract
+    on durable.contract.contract_key = durable.work.contract_key
+  join durable.epoch
+    on durable.epoch.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+    )
+  cross join lateral (
+    select
+      max(durable.permit.lease_generation) as lease_generation,
+      max(durable.permit.attempt) as attempt,
+      max(durable.permit.epoch_no) as epoch_no
+    from durable.permit
+    where (
+      durable.permit.scope_key = durable.work.scope_key
+      and durable.permit.work_id = durable.work.work_id
+    )
+  ) as last
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+);
+
+-- DecisionSql.REVIVE[1]
+insert into durable.work_event (
+  recorded_at,
+  scope_key,
+  lease_generation,
+  work_id,
+  event,
+  code
+)
+select
+  durable.work.finished_at,
+  durable.work.scope_key,
+  (durable.dispatch.lease_generation - 1),
+  durable.work.work_id,
+  cast(durable.work.final_state as text),
+  durable.work.code
+from durable.work
+  join durable.dispatch
+    on (
+      durable.dispatch.scope_key = durable.work.scope_key
+      and durable.dispatch.work_id = durable.work.work_id
+    )
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+);
+
+-- DecisionSql.REVIVE[2]
+update durable.work
+set
+  final_state = null,
+  finished_at = null,
+  deadline_at = null,
+  revision = null,
+  code = null
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = any (
+    cast(
+      :work_ids
+      as uuid[]
+    )
+  )
+);

@@ -1,0 +1,88 @@
+-- DisableSql.DISABLE[0]
+update durable.scope
+set
+  disabled_at = pg_catalog.clock_timestamp(),
+  disabled_by = :actor,
+  disable_reason = :reason
+where durable.scope.scope_key = :scope_key;
+
+-- DisableSql.DISABLE[1]
+with
+  suspended as (
+    update durable.dispatch
+    set
+      state = cast('suspended' as durable.dispatch_state),
+      reason = cast('scope_disabled' as durable.suspend_reason),
+      ambiguous = (
+        durable.dispatch.ambiguous
+        or durable.dispatch.state = cast('leased' as durable.dispatch_state)
+      ),
+      reconcile_at = case
+        when (
+          (
+            durable.dispatch.ambiguous
+            or durable.dispatch.state = cast('leased' as durable.dispatch_state)
+          )
+          and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+        ) then (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))
+      end,
+      due_at = pg_catalog.clock_timestamp(),
+      lease_owner = cast(null as uuid),
+      leased_at = null,
+      lease_expires_at = null,
+      revision = (durable.dispatch.revision + 1)
+    from durable.contract
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.state <> cast('suspended' as durable.dispatch_state)
+      and durable.contract.contract_key = durable.dispatch.contract_key
+    )
+    returning durable.dispatch.work_id, durable.dispatch.lease_generation, durable.dispatch.due_at
+  ),
+  explained as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      suspended.due_at,
+      :scope_key,
+      suspended.lease_generation,
+      suspended.work_id,
+      :kind,
+      'scope_disabled',
+      :actor,
+      :reason
+    from suspended
+    returning durable.work_event.work_id
+  )
+select count(*) as suspended
+from suspended;
+
+-- DisableSql.DISABLE[2]
+update durable.permit
+set
+  state = cast('unresolved' as durable.permit_state),
+  settled_at = durable.dispatch.due_at,
+  code = :kind
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.state = cast('suspended' as durable.dispatch_state)
+  and durable.permit.scope_key = durable.dispatch.scope_key
+  and durable.permit.work_id = durable.dispatch.work_id
+  and durable.permit.lease_generation = durable.dispatch.lease_generation
+  and durable.permit.state = cast('admitted' as durable.permit_state)
+);
+
+-- DisableSql.LOCK[0]
+select durable.lock_exclusively(
+  :scope_key,
+  (:lock_timeout_micros * interval '1 microsecond')
+);

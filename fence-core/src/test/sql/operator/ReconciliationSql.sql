@@ -1,0 +1,170 @@
+-- ReconciliationSql.FIND[0]
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- ReconciliationSql.FIND[1]
+with recursive
+  wanted as materialized (
+    select durable.contract.contract_key
+    from durable.contract
+      join unnest(cast(
+        :names
+        as varchar[]
+      ), cast(
+        :versions
+        as varchar[]
+      )) as given (name, version)
+        on (
+          durable.contract.name = given.name
+          and durable.contract.version = given.version
+        )
+  ),
+  visited(scope_key, number) as (
+    select :after_scope, 0
+    union all
+    select
+      next.scope_key,
+      (visited.number + 1)
+    from
+      visited,
+      lateral (
+        select place.scope_key, place.work_id, place.reconcile_at
+        from
+          wanted,
+          lateral (
+            select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.epoch_no = (
+                select durable.store.epoch_no
+                from durable.store
+              )
+              and durable.dispatch_queue.contract_key = wanted.contract_key
+              and durable.dispatch_queue.reconcile_at is not null
+              and durable.dispatch_queue.scope_key > visited.scope_key
+            )
+            order by durable.dispatch_queue.scope_key
+            fetch next 1 rows only
+          ) as place
+        order by place.scope_key
+        fetch next 1 rows only
+      ) as next
+    where visited.number < 100
+  )
+select visited.number, visited.scope_key, due.work_id
+from visited
+  left outer join lateral (
+    select place.scope_key, place.work_id, place.reconcile_at
+    from
+      wanted,
+      lateral (
+        select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+        from durable.dispatch_queue
+        where (
+          durable.dispatch_queue.epoch_no = (
+            select durable.store.epoch_no
+            from durable.store
+          )
+          and durable.dispatch_queue.contract_key = wanted.contract_key
+          and durable.dispatch_queue.reconcile_at is not null
+          and durable.dispatch_queue.scope_key = visited.scope_key
+          and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
+        )
+        order by durable.dispatch_queue.reconcile_at
+        fetch next 4 rows only
+      ) as place
+    order by place.reconcile_at
+    fetch next 4 rows only
+  ) as due
+    on true
+where visited.number > 0
+order by visited.number
+fetch next :limit rows only;
+
+-- ReconciliationSql.TAKE[0]
+select
+  pg_catalog.set_config('synchronous_commit', 'off', true),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config(
+    'durable.scopes',
+    (('{' || cast(:scope_key as varchar)) || '}'),
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- ReconciliationSql.TAKE[1]: StoreSql.READ
+-- ReconciliationSql.TAKE[2]
+update durable.dispatch
+set
+  reconcile_count = (least(durable.dispatch.reconcile_count, 1000) + 1),
+  reconcile_at = (pg_catalog.clock_timestamp() + make_interval(secs => greatest(
+    pg_catalog.date_part('epoch', durable.contract.lease_duration),
+    least(
+      pg_catalog.date_part('epoch', durable.contract.retry_maximum),
+      (pg_catalog.date_part('epoch', durable.contract.retry_initial) * pg_catalog.power(
+        cast(2E0 as double precision),
+        least(
+          cast(durable.dispatch.reconcile_count as int),
+          40
+        )
+      ))
+    )
+  )))
+from
+  (
+    select r.scope_key, r.work_id, r.contract_key
+    from durable.dispatch as r
+    where (
+      r.scope_key = :scope_key
+      and r.work_id = cast(:work_id as uuid)
+      and r.epoch_no = (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      )
+      and r.reconcile_at <= pg_catalog.clock_timestamp()
+    )
+    for no key update skip locked
+  ) as held,
+  durable.contract,
+  durable.work,
+  durable.scope
+where (
+  durable.dispatch.scope_key = held.scope_key
+  and durable.dispatch.work_id = held.work_id
+  and durable.contract.contract_key = held.contract_key
+  and durable.work.scope_key = held.scope_key
+  and durable.work.work_id = held.work_id
+  and durable.scope.scope_key = held.scope_key
+)
+returning
+  durable.scope.scope_id,
+  durable.contract.name,
+  durable.contract.version,
+  durable.contract.payload_format,
+  durable.work.payload,
+  durable.work.idempotency_key,
+  durable.work.headers,
+  durable.dispatch.attempt,
+  durable.dispatch.revision;

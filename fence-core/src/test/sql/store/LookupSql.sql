@@ -1,0 +1,106 @@
+-- LookupSql.BY_KEY[0]
+select
+  pg_catalog.set_config(
+    'durable.callers_scopes',
+    coalesce(
+      pg_catalog.current_setting('durable.scopes', true),
+      ''
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  );
+
+-- LookupSql.BY_KEY[1]
+select
+  durable.work_state.work_id,
+  durable.scope.scope_id,
+  durable.work.idempotency_key,
+  durable.work.payload,
+  durable.work.headers,
+  durable.work_state.state,
+  durable.work_state.attempt,
+  durable.work_state.due_at,
+  durable.contract.version,
+  durable.contract.payload_format,
+  durable.contract.result_format,
+  (
+    select durable.permit.result
+    from durable.permit
+    where (
+      durable.permit.scope_key = durable.work.scope_key
+      and durable.permit.work_id = durable.work.work_id
+      and durable.permit.state = cast('applied' as durable.permit_state)
+    )
+    order by durable.permit.lease_generation desc
+    fetch next 1 rows only
+  ) as result,
+  coalesce(
+    durable.work_state.code,
+    durable.work_state.reason,
+    (
+      select durable.permit.code
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
+        and durable.permit.code is not null
+      )
+      order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    )
+  ) as code
+from durable.work
+  join durable.work_state
+    on (
+      durable.work_state.scope_key = durable.work.scope_key
+      and durable.work_state.work_id = durable.work.work_id
+    )
+  join durable.contract
+    on durable.contract.contract_key = durable.work.contract_key
+  join durable.scope
+    on durable.scope.scope_key = durable.work.scope_key
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = (
+    select durable.work.work_id
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.idempotency_key between :key and :key
+    )
+    order by durable.work.idempotency_key
+    fetch next 1 rows only
+  )
+  and durable.work.idempotency_key between :key and :key
+  and durable.work_state.idempotency_key between :key and :key
+  and durable.contract.name = :contract
+);
+
+-- LookupSql.BY_KEY[2]
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_scopes', true),
+      ''
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  );

@@ -1,0 +1,8 @@
+-- StoreSql.READ
+select
+  durable.store.store_id,
+  durable.store.active_epoch,
+  durable.store.schema_version,
+  durable.store.min_reader_version,
+  durable.store.min_writer_version
+from durable.store;

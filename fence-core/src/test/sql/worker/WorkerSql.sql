@@ -1,0 +1,70 @@
+-- WorkerSql.ENTER[0]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('synchronous_commit', 'off', true);
+
+-- WorkerSql.ENTER[1]: StoreSql.READ
+
+-- WorkerSql.LEAVE[0]
+update durable.worker
+set
+  stopped_at = pg_catalog.clock_timestamp(),
+  idle_until = null
+where (
+  durable.worker.worker_id = cast(:worker_id as uuid)
+  and durable.worker.incarnation = cast(:incarnation as uuid)
+);
+
+-- WorkerSql.LISTEN[0]: WakeSql.LISTEN
+
+-- WorkerSql.REPORT[0]
+insert into durable.worker (
+  worker_id,
+  incarnation,
+  display_name,
+  epoch,
+  idle_until
+)
+select
+  cast(:worker_id as uuid),
+  cast(:incarnation as uuid),
+  :display_name,
+  cast(:epoch as uuid),
+  case
+    when :idle then (pg_catalog.clock_timestamp() + :life_micros * interval '1 microsecond')
+    else null
+  end
+from durable.store
+where (
+  durable.store.store_id = cast(:store_id as uuid)
+  and durable.store.active_epoch = cast(:epoch as uuid)
+  and durable.store.schema_version >= 1
+  and durable.store.min_writer_version <= 1
+  and durable.store.min_reader_version <= durable.store.min_writer_version
+  and durable.store.min_writer_version <= durable.store.schema_version
+)
+on conflict (worker_id)
+do update
+set
+  incarnation = excluded.incarnation,
+  display_name = excluded.display_name,
+  epoch = excluded.epoch,
+  started_at = case
+    when durable.worker.incarnation = excluded.incarnation then durable.worker.started_at
+    else pg_catalog.clock_timestamp()
+  end,
+  heartbeat_at = pg_catalog.clock_timestamp(),
+  idle_until = excluded.idle_until,
+  drain_requested_at = case
+    when durable.worker.incarnation = excluded.incarnation then durable.worker.drain_requested_at
+    else null
+  end,
+  stopped_at = null
+where (
+  durable.worker.incarnation = excluded.incarnation
+  or durable.worker.stopped_at is not null
+  or (durable.worker.heartbeat_at + :life_micros * interval '1 microsecond') <= pg_catalog.clock_timestamp()
+)
+returning (durable.worker.drain_requested_at is not null) as drains;
+
+-- WorkerSql.UNLISTEN[0]: WakeSql.UNLISTEN
