@@ -112,13 +112,13 @@ CREATE TABLE durable.work
     final_state           durable.final_state,
     work_id         uuid        NOT NULL,
     fingerprint     bytea       NOT NULL,
-    command_id      text        COLLATE "C" NOT NULL,
+    contract_name   text        COLLATE "C" NOT NULL,
     idempotency_key text        COLLATE "C" NOT NULL,
     payload         bytea,
     code            text,
     headers         text[],
-    CONSTRAINT work_command_is_used_once UNIQUE (scope_key, command_id),
-    CONSTRAINT work_key_is_used_once UNIQUE (scope_key, idempotency_key)
+    -- The key precedes the contract name so that searches by key or key prefix can use this index.
+    CONSTRAINT work_key_is_used_once UNIQUE (scope_key, idempotency_key, contract_name)
 ) WITH (fillfactor = 100);
 
 -- Made after the other two: of indexes that look equally good, as all three do in an empty table, PostgreSQL takes the youngest.

@@ -29,7 +29,7 @@ FROM durable.scope;
 COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
 
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.command_id, w.idempotency_key, w.enqueued_at,
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.enqueued_at,
        CASE
            WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A misuse or an infrastructure failure that has an entry in the diagnostics catalog.
  *
- * <p>The message is the catalog's fixed text, sometimes followed by what was observed (limits,
+ * <p>The message is the catalog's fixed text, sometimes followed by what was detail (limits,
  * counts, names of settings). It never holds payloads, identifiers of the application, SQL or
  * server text; those of a cause stay in the cause.
  */
@@ -28,24 +28,24 @@ public class FenceException extends IllegalStateException {
   }
 
   /**
-   * Makes one with what was observed.
+   * Makes one with what was detail.
    *
    * @param problem the entry of the catalog
-   * @param observed limits, counts or names of settings; never anything of the application's
+   * @param detail limits, counts or names of settings; never anything of the application's
    */
-  public FenceException(Problem problem, @Nullable String observed) {
-    this(problem, observed, null);
+  public FenceException(Problem problem, @Nullable String detail) {
+    this(problem, detail, null);
   }
 
   /**
-   * Makes one with what was observed and what is behind it.
+   * Makes one with what was detail and what is behind it.
    *
    * @param problem the entry of the catalog
-   * @param observed limits, counts or names of settings; never anything of the application's
+   * @param detail limits, counts or names of settings; never anything of the application's
    * @param cause the failure behind it, if there is one
    */
-  public FenceException(Problem problem, @Nullable String observed, @Nullable Throwable cause) {
-    super(message(problem, observed), cause);
+  public FenceException(Problem problem, @Nullable String detail, @Nullable Throwable cause) {
+    super(message(problem, detail), cause);
     this.problem = problem;
   }
 
@@ -54,9 +54,15 @@ public class FenceException extends IllegalStateException {
     return problem;
   }
 
-  private static String message(Problem problem, @Nullable String observed) {
+  private static String message(Problem problem, @Nullable String detail) {
     Objects.requireNonNull(problem, "problem");
-    String seen = observed == null ? "" : " Observed: " + observed + ".";
-    return problem.code() + " " + problem.message() + seen + " " + problem.fix();
+    if (detail == null) {
+      return problem.code() + " " + problem.message() + " " + problem.fix();
+    }
+    if (problem == Problem.INVALID_REQUEST || detail.endsWith(".")) {
+      return problem.code() + " " + detail;
+    }
+    String summary = problem.message().substring(0, problem.message().length() - 1);
+    return problem.code() + " " + summary + ": " + detail + ". " + problem.fix();
   }
 }

@@ -33,7 +33,6 @@ public final class WorkRequest<P, R> {
   private final Options options;
 
   private record Options(
-      String commandId,
       Duration delay,
       Optional<Instant> deadline,
       int priority,
@@ -45,8 +44,7 @@ public final class WorkRequest<P, R> {
         contract,
         Identifiers.check("key", key),
         Objects.requireNonNull(payload, "payload"),
-        new Options(
-            key, Duration.ZERO, Optional.empty(), DEFAULT_PRIORITY, Optional.empty(), Map.of()));
+        new Options(Duration.ZERO, Optional.empty(), DEFAULT_PRIORITY, Optional.empty(), Map.of()));
   }
 
   private WorkRequest(WorkContract<P, R> contract, String key, P payload, Options options) {
@@ -65,7 +63,7 @@ public final class WorkRequest<P, R> {
     if (wait.isNegative() || wait.compareTo(LONGEST_DELAY) > 0) {
       throw invalid("delay is " + wait + "; allowed are PT0S to PT8784H");
     }
-    return with(new Options(commandId(), wait, deadline(), priority(), retryPolicy(), headers()));
+    return with(new Options(wait, deadline(), priority(), retryPolicy(), headers()));
   }
 
   /** Lets no attempt have its effect at this moment or later. */
@@ -73,9 +71,7 @@ public final class WorkRequest<P, R> {
     if (moment.isBefore(Instant.EPOCH) || !moment.isBefore(END_OF_DEADLINES)) {
       throw invalid("deadline is " + moment + "; allowed are the years 1970 to 9999");
     }
-    return with(
-        new Options(
-            commandId(), delay(), Optional.of(moment), priority(), retryPolicy(), headers()));
+    return with(new Options(delay(), Optional.of(moment), priority(), retryPolicy(), headers()));
   }
 
   /**
@@ -87,13 +83,12 @@ public final class WorkRequest<P, R> {
     if (number < 0 || number > 9) {
       throw invalid("priority is " + number + "; allowed are 0 to 9");
     }
-    return with(new Options(commandId(), delay(), deadline(), number, retryPolicy(), headers()));
+    return with(new Options(delay(), deadline(), number, retryPolicy(), headers()));
   }
 
   /** Takes the place of the contract's retry policy. */
   public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
-    return with(
-        new Options(commandId(), delay(), deadline(), priority(), Optional.of(policy), headers()));
+    return with(new Options(delay(), deadline(), priority(), Optional.of(policy), headers()));
   }
 
   /**
@@ -109,23 +104,7 @@ public final class WorkRequest<P, R> {
     if (value.length() > LONGEST_HEADER || all.size() > MOST_HEADERS) {
       throw invalid("headers; allowed are 20, each of up to 1,000 characters");
     }
-    return with(
-        new Options(commandId(), delay(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
-  }
-
-  /**
-   * Sets the id of the command that asks for the effect; the key by default. Needed only where
-   * several commands may ask for one effect.
-   */
-  public WorkRequest<P, R> commandId(String id) {
-    return with(
-        new Options(
-            Identifiers.check("command id", id),
-            delay(),
-            deadline(),
-            priority(),
-            retryPolicy(),
-            headers()));
+    return with(new Options(delay(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
   }
 
   public WorkContract<P, R> contract() {
@@ -138,10 +117,6 @@ public final class WorkRequest<P, R> {
 
   public P payload() {
     return payload;
-  }
-
-  public String commandId() {
-    return options.commandId;
   }
 
   public Duration delay() {

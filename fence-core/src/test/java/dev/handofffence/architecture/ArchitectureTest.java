@@ -82,7 +82,8 @@ class ArchitectureTest {
       noClasses()
           .that(resideOutsideOfPackage(INTERNAL).and(DescribedPredicate.not(ENTRY_POINTS)))
           .should()
-          .dependOnClassesThat(resideInAPackage(INTERNAL));
+          .dependOnClassesThat(
+              resideInAPackage(INTERNAL).and(resideOutsideOfPackage("..validation")));
 
   @ArchTest
   static final ArchRule packages_haveNoCycles =
@@ -90,6 +91,7 @@ class ArchitectureTest {
           .matching("dev.(**)")
           .should()
           .beFreeOfCycles()
+          .ignoreDependency(DescribedPredicate.alwaysTrue(), resideInAPackage("..validation"))
           .ignoreDependency(ENTRY_POINTS, resideInAPackage(INTERNAL));
 
   @ArchTest

@@ -72,7 +72,8 @@ final class CrashFixture implements AutoCloseable {
   private UUID send(ProviderSafety safety) {
     Request request = Objects.requireNonNull(requests.get(safety));
     UUID work = store.enqueue(request);
-    book.enqueued(request.work().commandId(), work, Duration.ZERO, null);
+    book.enqueued(
+        request.work().contract().name() + "/" + request.work().key(), work, Duration.ZERO, null);
     return work;
   }
 

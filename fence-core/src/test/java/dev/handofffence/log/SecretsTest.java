@@ -243,7 +243,7 @@ class SecretsTest {
   }
 
   private static WorkRequest<String, String> request(WorkContract<String, String> contract) {
-    return contract.request("hush-key", "hush payload").commandId("hush-command");
+    return contract.request("hush-key", "hush payload");
   }
 
   private static Body<String, String> sending(String result) {

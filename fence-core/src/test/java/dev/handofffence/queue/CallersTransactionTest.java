@@ -99,8 +99,8 @@ class CallersTransactionTest {
                     .isInstanceOf(IllegalArgumentException.class);
               });
     }
-    assertThat(database.queryValue("SELECT string_agg(command_id, ' ') FROM durable.work"))
-        .isEqualTo("c1");
+    assertThat(database.queryValue("SELECT string_agg(idempotency_key, ' ') FROM durable.work"))
+        .isEqualTo("k1");
   }
 
   @Test
@@ -336,7 +336,8 @@ class CallersTransactionTest {
   }
 
   private OperationResult<Enqueued> accept(CallerSession caller, String command, String payload) {
-    return acceptance.enqueue(caller.connection(), request(command, "k" + command, payload));
+    return acceptance.enqueue(
+        caller.connection(), request(command, command.replace('c', 'k'), payload));
   }
 
   private OperationResult<Enqueued> acceptAs(StoreIdentity identity, CallerSession caller) {

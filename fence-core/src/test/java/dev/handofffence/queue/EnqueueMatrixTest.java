@@ -51,33 +51,8 @@ class EnqueueMatrixTest {
   }
 
   @Test
-  void keyKnownWithTheSameContent_isADuplicateUnderAnyCommandId() {
-    String before = fixture.contents();
-
-    assertThat(fixture.acceptance().enqueue(request("c-new", "k1", "one")).orElseThrow())
-        .isEqualTo(duplicateOf(first));
-    assertThat(fixture.contents()).isEqualTo(before);
-  }
-
-  @Test
   void bothKnownWithOtherContent_isAConflict() {
     assertConflict("c1", "k1", "other");
-  }
-
-  @Test
-  void commandKnownWithAnotherKey_isAConflict() {
-    assertConflict("c1", "k-new", "one");
-  }
-
-  @Test
-  void keyKnownWithOtherContent_isAConflict() {
-    assertConflict("c-new", "k1", "other");
-  }
-
-  @Test
-  void commandOfOneAndKeyOfAnother_isAConflict() {
-    assertConflict("c1", "k2", "one");
-    assertConflict("c1", "k2", "two");
   }
 
   @Test

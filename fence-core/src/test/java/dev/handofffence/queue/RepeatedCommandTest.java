@@ -69,7 +69,7 @@ class RepeatedCommandTest {
   }
 
   private static WorkRequest<String, String> same(WorkContract<String, String> contract) {
-    return contract.request("k1", "one").commandId("c1");
+    return contract.request("k1", "one");
   }
 
   @ParameterizedTest

@@ -93,7 +93,6 @@ class RequestLimitsTest {
         List.<ThrowingCallable>of(
             () -> WorkFilter.all().withScope(value),
             () -> SEND.request(value, "x"),
-            () -> SEND.request("k1", "x").commandId(value),
             () -> SEND.request("k1", "x").header(value, "x"),
             () -> contract(value))) {
       assertInvalid(made, "of " + value.length() + " characters");

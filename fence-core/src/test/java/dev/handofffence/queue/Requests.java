@@ -28,7 +28,7 @@ final class Requests {
   }
 
   static Request request(String scope, String command, String key, String payload) {
-    return new Request(scope, SEND.request(key, payload).commandId(command));
+    return new Request(scope, SEND.request(key, payload));
   }
 
   static Request request(
@@ -36,7 +36,7 @@ final class Requests {
       String key,
       String payload,
       UnaryOperator<WorkRequest<String, String>> change) {
-    return new Request(SCOPE, change.apply(SEND.request(key, payload).commandId(command)));
+    return new Request(SCOPE, change.apply(SEND.request(key, payload)));
   }
 
   /** One request for each scope, backwards, so that order is not given by chance. */

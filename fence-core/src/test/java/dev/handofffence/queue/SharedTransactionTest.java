@@ -69,7 +69,7 @@ class SharedTransactionTest {
     assertThat(database.queryValue("SELECT count(*) FROM durable.dispatch")).isEqualTo("12");
     assertThat(
             database.queryValue(
-                "SELECT count(DISTINCT xmin::text) FROM durable.work WHERE command_id <> 'c0'"))
+                "SELECT count(DISTINCT xmin::text) FROM durable.work WHERE idempotency_key <> 'k0'"))
         .isEqualTo("2");
   }
 

@@ -156,7 +156,8 @@ class SnapshotTest {
         .isEqualTo(new Enqueued(work.workId(), true, work.state()));
     assertThat(fixture.acceptance().enqueue(request("c9", "k9", "x", sent -> sent.deadline(past))))
         .isEqualTo(OperationResult.failure(Problem.DEADLINE_PASSED));
-    assertThat(database.queryValue("SELECT count(*) FROM durable.work WHERE command_id = 'c9'"))
+    assertThat(
+            database.queryValue("SELECT count(*) FROM durable.work WHERE idempotency_key = 'k9'"))
         .isEqualTo("0");
   }
 

@@ -71,7 +71,7 @@ class PrivilegesTest {
         "DELETE FROM durable.work",
         "UPDATE durable.work SET payload = 'y'",
         "UPDATE durable.work SET fingerprint = sha256('y')",
-        "UPDATE durable.work SET command_id = 'another'",
+        "UPDATE durable.work SET contract_name = 'another'",
         "UPDATE durable.contract SET max_attempts = 99",
         "DELETE FROM durable.contract",
         "UPDATE durable.operator_command SET kind = 'x'",

@@ -27,7 +27,7 @@ final class ScopedRows {
     database.execute(
         """
         INSERT INTO durable.scope (scope_key, scope_id) VALUES (durable.scope_key('%1$s'), '%1$s');
-        INSERT INTO durable.work (scope_key, work_id, contract_key, fingerprint, command_id, idempotency_key)
+        INSERT INTO durable.work (scope_key, work_id, contract_key, fingerprint, contract_name, idempotency_key)
             VALUES (durable.scope_key('%1$s'), gen_random_uuid(), 1, 'x', 'c', 'k');
         INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, due_at)
             SELECT scope_key, work_id, 1, 1, now() FROM durable.work WHERE scope_key = durable.scope_key('%1$s');

@@ -69,7 +69,6 @@ final class Traffic {
     WorkRequest<String, String> request =
         SoakWork.definition(safety, stage.deployment())
             .request(name, name)
-            .commandId("send-" + name)
             .priority(random.nextInt(10));
     return new Request(
         stage.anyScope(random),
@@ -95,7 +94,7 @@ final class Traffic {
 
   private void write(Request request, UUID work) {
     stage.book.enqueued(
-        request.scope() + "/" + request.work().commandId(),
+        request.scope() + "/" + request.work().contract().name() + "/" + request.work().key(),
         work,
         request.work().delay(),
         request.work().deadline().orElse(null));

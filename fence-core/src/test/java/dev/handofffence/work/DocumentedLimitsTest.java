@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
@@ -141,7 +142,7 @@ class DocumentedLimitsTest {
     assertThatThrownBy(made)
         .isInstanceOf(FenceException.class)
         .hasMessageStartingWith("DUR100")
-        .hasMessageContaining("Observed: ");
+        .hasMessageNotContaining(Problem.INVALID_REQUEST.fix());
   }
 
   private static HostOptions polling(Duration fastest, Duration slowest) {

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.queue;
 
-import static java.util.Comparator.comparing;
-
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
@@ -35,7 +33,8 @@ final class EnqueueCall {
    */
   private static final Comparator<NewWork> ORDER =
       Comparator.comparingLong(NewWork::scopeKey)
-          .thenComparing(comparing(work -> work.request().key()));
+          .thenComparing(work -> work.request().key())
+          .thenComparing(work -> work.contract().name());
 
   /** A request that is undecided after these has lost a race with retention each time. */
   private static final int MOST_ROUNDS = 3;

@@ -84,7 +84,6 @@ final class EnqueueSql {
     }
   }
 
-  private static final String BY_COMMAND = "by_command";
   private static final String BY_KEY = "by_key";
 
   /** Keeps the caller's scope setting from the first statement of a trip to the last. */
@@ -108,8 +107,7 @@ final class EnqueueSql {
   static final Field<Boolean> IS_DISABLED = field(name("used", "is_disabled"), SQLDataType.BOOLEAN);
 
   /** The Work that has the command id or the idempotency key of a request. */
-  static final Field<UUID> KNOWN_ID =
-      coalesce(known(BY_COMMAND, WORK.WORK_ID), known(BY_KEY, WORK.WORK_ID)).as("known_id");
+  static final Field<UUID> KNOWN_ID = known(BY_KEY, WORK.WORK_ID).as("known_id");
 
   /**
    * The idempotency key belongs to a Work that was accepted with the same content, and the command
@@ -117,11 +115,7 @@ final class EnqueueSql {
    * with the first Work.
    */
   static final Field<Boolean> IS_REPEATED =
-      field(
-              coalesce(known(BY_COMMAND, WORK.WORK_ID), known(BY_KEY, WORK.WORK_ID))
-                  .eq(known(BY_KEY, WORK.WORK_ID))
-                  .and(known(BY_KEY, WORK.FINGERPRINT).eq(RequestTable.FINGERPRINT.field())))
-          .as("is_repeated");
+      field(known(BY_KEY, WORK.FINGERPRINT).eq(RequestTable.FINGERPRINT.field())).as("is_repeated");
 
   /**
    * State of the Work that has the idempotency key, as the view work_state tells it. The view looks
@@ -328,7 +322,7 @@ final class EnqueueSql {
                         WORK.CONTRACT_KEY,
                         WORK.WORK_ID,
                         WORK.FINGERPRINT,
-                        WORK.COMMAND_ID,
+                        WORK.CONTRACT_NAME,
                         WORK.IDEMPOTENCY_KEY,
                         WORK.PAYLOAD,
                         WORK.HEADERS)
@@ -339,7 +333,7 @@ final class EnqueueSql {
                                 given(RequestTable.CONTRACT_KEY),
                                 given(RequestTable.WORK_ID),
                                 given(RequestTable.FINGERPRINT),
-                                given(RequestTable.COMMAND_ID),
+                                given(RequestTable.CONTRACT_NAME),
                                 given(RequestTable.IDEMPOTENCY_KEY),
                                 given(RequestTable.PAYLOAD),
                                 given(RequestTable.HEADERS).cast(WORK.HEADERS))
@@ -460,8 +454,6 @@ final class EnqueueSql {
                         .offset(inline(0))
                         .asTable("used")))
             .on(noCondition())
-            .leftJoin(lateral(holder(BY_COMMAND, WORK.COMMAND_ID, RequestTable.COMMAND_ID)))
-            .on(noCondition())
             .leftJoin(lateral(holder(BY_KEY, WORK.IDEMPOTENCY_KEY, RequestTable.IDEMPOTENCY_KEY)))
             .on(noCondition()));
   }
@@ -477,6 +469,7 @@ final class EnqueueSql {
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
         .and(column.between(key.field(), key.field()))
+        .and(WORK.CONTRACT_NAME.eq(RequestTable.CONTRACT_NAME.field()))
         .orderBy(column)
         .limit(inline(1))
         .asTable(alias);

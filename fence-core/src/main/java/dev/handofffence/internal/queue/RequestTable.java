@@ -33,8 +33,6 @@ final class RequestTable {
       column(WORK.CONTRACT_KEY, work -> work.contract().key());
   static final ArrayColumn<NewWork, byte[]> FINGERPRINT =
       column(WORK.FINGERPRINT, NewWork::fingerprint);
-  static final ArrayColumn<NewWork, String> COMMAND_ID =
-      column(WORK.COMMAND_ID, work -> work.request().commandId());
   static final ArrayColumn<NewWork, String> IDEMPOTENCY_KEY =
       column(WORK.IDEMPOTENCY_KEY, work -> work.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
@@ -90,7 +88,7 @@ final class RequestTable {
           SCOPE_KEY,
           CONTRACT_KEY,
           FINGERPRINT,
-          COMMAND_ID,
+          CONTRACT_NAME,
           IDEMPOTENCY_KEY,
           PAYLOAD,
           RANK,
@@ -102,7 +100,7 @@ final class RequestTable {
 
   /** Columns that tell one request from another, so that payloads are not sent again. */
   static final List<ArrayColumn<NewWork, ?>> IDENTITIES =
-      List.of(WORK_ID, SCOPE_KEY, COMMAND_ID, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE);
+      List.of(WORK_ID, SCOPE_KEY, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE);
 
   static final List<ArrayColumn<NewWork, ?>> SCOPES = List.of(SCOPE_KEY, SCOPE_ID);
 

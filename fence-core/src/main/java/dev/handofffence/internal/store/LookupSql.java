@@ -82,8 +82,7 @@ public final class LookupSql {
                       .eq(SCOPE_KEY)
                       .and(WORK.WORK_ID.eq(idOf(KEY)))
                       .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
-                      .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY))
-                      .and(CONTRACT.NAME.eq(param("contract", SQLDataType.VARCHAR))))),
+                      .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)))),
           Statement.of(
               select(
                   SessionSettings.setLocally(
@@ -104,6 +103,7 @@ public final class LookupSql {
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
             .and(WORK.IDEMPOTENCY_KEY.between(key, key))
+            .and(WORK.CONTRACT_NAME.eq(param("contract", SQLDataType.VARCHAR)))
             .orderBy(WORK.IDEMPOTENCY_KEY)
             .limit(inline(1)));
   }

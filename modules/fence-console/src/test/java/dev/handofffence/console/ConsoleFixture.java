@@ -256,13 +256,13 @@ final class ConsoleFixture implements AutoCloseable {
                 EXECUTE format('ALTER TABLE %%s DROP CONSTRAINT %%I', k.of_table, k.key);
             END LOOP;
             CREATE TEMP TABLE finished AS
-                SELECT w.scope_key, w.contract_key, w.fingerprint, w.payload, w.enqueued_at, n,
+                SELECT w.scope_key, w.contract_key, w.contract_name, w.fingerprint, w.payload, w.enqueued_at, n,
                     (lpad(to_hex((extract(epoch FROM w.enqueued_at) * 1000)::bigint - %1$d + n), 12, '0')
                         || '70008000' || lpad(to_hex(n), 12, '0'))::uuid AS work_id
                 FROM (SELECT * FROM durable.work LIMIT 1) AS w, generate_series(1, %1$d) AS n;
-            INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, command_id,
+            INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, contract_name,
                     idempotency_key, payload)
-                SELECT enqueued_at, scope_key, contract_key, work_id, fingerprint, work_id, 'finished-' || n, payload
+                SELECT enqueued_at, scope_key, contract_key, work_id, fingerprint, contract_name, 'finished-' || n, payload
                 FROM finished;
             INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, state,
                     work_id, lease_owner)
@@ -283,8 +283,8 @@ final class ConsoleFixture implements AutoCloseable {
         """
         WITH sample AS (DELETE FROM durable.dispatch RETURNING *),
         works AS (
-            INSERT INTO durable.work (scope_key, contract_key, work_id, fingerprint, command_id, idempotency_key, payload)
-                SELECT scope_key, contract_key, gen_random_uuid(), fingerprint, 'suspended-' || n, 'suspended-' || n,
+            INSERT INTO durable.work (scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
+                SELECT scope_key, contract_key, gen_random_uuid(), fingerprint, contract_name, 'suspended-' || n,
                     payload
                 FROM durable.work, generate_series(1, %d) AS n
             RETURNING work_id)

@@ -76,9 +76,9 @@ final class FenceSeed {
             + ROWS
             + ") AS names ON CONFLICT DO NOTHING",
         """
-        INSERT INTO durable.work (scope_key, work_id, contract_key, command_id, idempotency_key, fingerprint, payload,
+        INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload,
           enqueued_at)
-        SELECT durable.scope_key(%s), %s, 1, gen_random_uuid()::text, gen_random_uuid()::text,
+        SELECT durable.scope_key(%s), %s, 1, 'bench-job', gen_random_uuid()::text,
           decode('%s', 'hex'), convert_to('%s', 'UTF8'), now() - interval '1 day'
         """
                 .formatted(scope, ID, FINGERPRINT, PAYLOAD)

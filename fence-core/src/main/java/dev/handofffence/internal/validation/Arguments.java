@@ -1,0 +1,68 @@
+package dev.handofffence.internal.validation;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+
+/**
+ * Validates arguments of the public API. Each check returns its argument, or throws DUR100 with the
+ * parameter name, the rule and the value. Bounds are inclusive.
+ */
+public final class Arguments {
+
+  private static final List<ChronoUnit> UNITS =
+      List.of(ChronoUnit.DAYS, ChronoUnit.HOURS, ChronoUnit.MINUTES, ChronoUnit.SECONDS);
+
+  private Arguments() {}
+
+  public static int between(String name, int value, int min, int max) {
+    if (value < min || value > max) {
+      throw invalid(
+          String.format(
+              Locale.ROOT, "%s must be between %,d and %,d, but was %,d", name, min, max, value));
+    }
+    return value;
+  }
+
+  public static Duration between(String name, Duration value, Duration min, Duration max) {
+    if (Objects.requireNonNull(value, name).compareTo(min) < 0 || value.compareTo(max) > 0) {
+      throw invalid(
+          "%s must be between %s and %s, but was %s"
+              .formatted(name, format(min), format(max), format(value)));
+    }
+    return value;
+  }
+
+  /** Checks the length of a string. The message omits the value, which may be application data. */
+  public static String length(String name, String value, int min, int max) {
+    between(name + " length", Objects.requireNonNull(value, name).length(), min, max);
+    return value;
+  }
+
+  /** Returns a DUR100 exception. The message should name the parameter and the rule. */
+  public static FenceException invalid(String message) {
+    return new FenceException(Problem.INVALID_REQUEST, message);
+  }
+
+  /** Formats a duration in the largest unit that represents it exactly, such as "90 minutes". */
+  public static String format(Duration value) {
+    if (value.isZero()) {
+      return "0";
+    }
+    for (ChronoUnit unit : UNITS) {
+      long seconds = unit.getDuration().toSeconds();
+      if (value.toNanosPart() == 0 && value.toSeconds() % seconds == 0) {
+        long count = value.toSeconds() / seconds;
+        String plural = String.format(Locale.ROOT, "%,d %s", count, unit).toLowerCase(Locale.ROOT);
+        return count == 1 ? plural.substring(0, plural.length() - 1) : plural;
+      }
+    }
+    return value.toDays() == 0 && value.toNanosPart() % 1_000_000 == 0
+        ? value.toMillis() + " ms"
+        : value.toString();
+  }
+}
