@@ -1,14 +1,62 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.Problem;
+import java.util.Collections;
+import java.util.EnumMap;
 import java.util.Map;
 
-/** Result of a decision, or of its dry run. */
-public interface CommandResult {
+/** The number of jobs that an operator command changed or refused. Immutable. */
+public final class CommandResult {
 
-  /** Returns the number of Works that it changed, in earlier calls with the same id as well. */
-  long changed();
+  private final long changed;
+  private final Map<Problem, Long> refused = new EnumMap<>(Problem.class);
 
-  /** Returns the number of Works that match and were left as they are, by reason. */
-  Map<Problem, Long> refused();
+  private CommandResult(long changed, Map<Problem, Long> refused) {
+    this.changed = changed;
+    this.refused.putAll(refused);
+  }
+
+  /**
+   * Creates a result.
+   *
+   * @param changed the number of changed jobs
+   * @param refused the number of refused jobs by problem; copied
+   * @return the result
+   */
+  public static CommandResult of(long changed, Map<Problem, Long> refused) {
+    return new CommandResult(changed, refused);
+  }
+
+  /**
+   * {@return the number of changed jobs, including those changed by earlier calls with the same
+   * command ID; for a dry run, the number that would change}
+   */
+  public long changed() {
+    return changed;
+  }
+
+  /** {@return the number of matching jobs that were left unchanged, by problem} */
+  public Map<Problem, Long> refused() {
+    return Collections.unmodifiableMap(refused);
+  }
+
+  /**
+   * Adds two results.
+   *
+   * @param other the result to add
+   * @return a new result with the sums
+   */
+  public CommandResult plus(CommandResult other) {
+    Map<Problem, Long> sum = new EnumMap<>(refused);
+    other.refused.forEach((problem, count) -> sum.merge(problem, count, Long::sum));
+    return of(changed + other.changed, sum);
+  }
+
+  @Override
+  public String toString() {
+    StringBuilder text = new StringBuilder(changed + " changed");
+    refused.forEach(
+        (problem, count) -> text.append(", ").append(count + " refused with " + problem.code()));
+    return text.toString();
+  }
 }

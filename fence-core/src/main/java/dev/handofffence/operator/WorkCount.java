@@ -2,26 +2,78 @@ package dev.handofffence.operator;
 
 import dev.handofffence.WorkState;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 
-/** Number of Works of one contract in one state. */
-public interface WorkCount {
+/** The number of jobs with the same contract, state and code. Immutable. */
+public final class WorkCount {
 
-  String contract();
-
-  WorkState state();
-
-  /**
-   * Returns the reason of a suspension, why the Works ended, or what their last attempts have said;
-   * empty before the first attempt.
-   */
-  Optional<String> code();
-
-  long count();
+  private final String contract;
+  private final WorkState state;
+  private final Optional<String> code;
+  private final long count;
+  private final Duration age;
 
   /**
-   * Returns how long the oldest has been due, leased, suspended or ended; zero when all of them are
-   * due later.
+   * Creates a count.
+   *
+   * @param contract the contract name
+   * @param state the state of the jobs
+   * @param code the suspend reason, the final code or the code of the last attempt
+   * @param count the number of jobs
+   * @param age how long the oldest job has been due, leased, suspended or finished
    */
-  Duration age();
+  public WorkCount(
+      String contract, WorkState state, Optional<String> code, long count, Duration age) {
+    this.contract = contract;
+    this.state = state;
+    this.code = code;
+    this.count = count;
+    this.age = age;
+  }
+
+  /** {@return the contract name} */
+  public String contract() {
+    return contract;
+  }
+
+  /** {@return the state of the jobs} */
+  public WorkState state() {
+    return state;
+  }
+
+  /**
+   * {@return the suspend reason, the final code or the code of the last attempt; empty before the
+   * first attempt}
+   */
+  public Optional<String> code() {
+    return code;
+  }
+
+  /** {@return the number of jobs} */
+  public long count() {
+    return count;
+  }
+
+  /**
+   * {@return how long the oldest job has been due, leased, suspended or finished; zero if all are
+   * due in the future}
+   */
+  public Duration age() {
+    return age;
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "%s %s%s %,d, oldest %02d:%02d:%02d",
+        contract,
+        state,
+        code.map(text -> " " + text).orElse(""),
+        count,
+        age.toHours(),
+        age.toMinutesPart(),
+        age.toSecondsPart());
+  }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.operator.StoreOperator;
 import java.util.List;
 import java.util.Optional;
@@ -10,124 +11,179 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 /**
- * Shows Work of all tenants and decides about it: run it now, say what became of its effect, or
- * cancel it.
+ * Inspects, retries, resolves and cancels jobs across all scopes (protocol section 7).
  *
- * <p>A decision is about one Work or about all that match. It is made in transactions of a few
- * hundred Works each, and repeating it with the same {@link AuditInfo#commandId} continues it. Work
- * that must stay as it is is left alone and counted in {@link CommandResult#refused}.
+ * <pre>{@code
+ * WorkOperator operator = WorkOperator.of(dataSource);
+ * CommandResult result =
+ *     operator.retry(
+ *         WorkFilter.byState(WorkState.FAILED).withCode("provider_503"),
+ *         AuditInfo.reason("provider outage is over").commandId("INC-42"));
+ * }</pre>
  *
- * <p>Opens a connection for each transaction. Thread-safe. Every method throws {@link
- * FenceException} DUR103 when the database cannot be reached, and DUR4xx when its schema cannot be
- * used.
+ * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. To
+ * resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String) command
+ * ID}. Jobs that do not meet its preconditions are counted in {@link CommandResult#refused}.
+ *
+ * <p>Thread-safe. Each transaction uses its own connection. Methods that access the database throw
+ * {@link FenceException} DUR103 if it is unreachable, and DUR4xx if its schema is incompatible.
  */
 public interface WorkOperator {
 
   /**
-   * Returns the operator of the store in a database. Opens nothing.
+   * Creates an operator without connecting to the database.
    *
-   * @param login the operator's login, or the only one
+   * @param dataSource connections of the operator role, or of the only role in a single-role setup
+   * @return the operator
    */
-  static WorkOperator of(DataSource login) {
-    return new StoreOperator(login);
+  static WorkOperator of(DataSource dataSource) {
+    return new StoreOperator(dataSource);
   }
 
-  /** Counts the Work that has not succeeded, by contract, state and code. */
+  /**
+   * Counts the jobs that have not succeeded.
+   *
+   * @return one count per contract, state and code, largest first
+   */
   List<WorkCount> counts();
 
   /**
-   * Lists Work, the last accepted first.
+   * Lists matching jobs.
    *
-   * <p>Looks at a bounded number of Works, the last accepted ones: 20,000 of a tenant that the
-   * filter names, otherwise 2,000 of every hundred tenants. That matters where few of many match. A
-   * key, an id or a state such as suspended finds all.
+   * <p>The scan is limited to the newest 20,000 candidates of a single scope, or otherwise 2,000
+   * per 100 scopes, so rare matches among older jobs can be missed. A key, ID or state narrows the
+   * candidates before this limit applies.
    *
-   * @param limit 1 to 1,000
+   * @param filter the jobs to list
+   * @param limit the maximum number of results, 1 to 1,000
+   * @return the jobs, most recently enqueued first
+   * @throws FenceException DUR100 if the limit is out of range
    */
-  List<WorkView> list(WorkFilter which, int limit);
+  List<WorkView> list(WorkFilter filter, int limit);
 
-  /** Returns what happened to a Work that was listed. */
+  /**
+   * Loads the permits and history of a job.
+   *
+   * @param work a job from {@link #list}
+   * @return the given snapshot with the current permits and history
+   */
   WorkDetails details(WorkView work);
 
   /**
-   * Returns the payload, the result and the headers of a Work; empty when there is no such Work any
-   * more.
+   * Loads the payload, result and headers of a job.
+   *
+   * @param work a job from {@link #list}
+   * @return the content, or empty if the job has been purged
    */
   Optional<WorkContent> content(WorkView work);
 
   /**
-   * Runs Work at once that waits, is suspended, has failed or was cancelled, also when its attempts
-   * are used up. The provider key stays the same.
+   * Makes ready, suspended, failed or canceled jobs due immediately, even if they have no attempts
+   * left. The provider key does not change.
    *
-   * <p>Refused are Work that a worker has (DUR116), that succeeded (DUR110), whose deadline has
-   * passed (DUR123), whose scope is disabled (DUR107), and Work whose effect is in doubt and must
-   * not be repeated (DUR117): resolve it first.
+   * <p>A job is refused if it is leased or past its maximum age (DUR116), has succeeded (DUR110),
+   * is past its deadline (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous
+   * effect that is unsafe to repeat (DUR117) must be {@linkplain #resolve resolved} first.
+   *
+   * @param filter the jobs to retry
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
    */
-  CommandResult retry(WorkFilter which, AuditInfo decision);
+  CommandResult retry(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Says what became of effects that are in doubt. Applied ends the Work as succeeded. Not applied
-   * runs it again as its contract allows; with {@link
-   * dev.handofffence.ProviderSafety#MANUAL_RESOLUTION} it stays suspended, to be run or cancelled
-   * by another decision.
+   * Records whether ambiguous effects happened. If the effect was applied, the job succeeds.
+   * Otherwise it is retried as its contract allows; with {@link ProviderSafety#MANUAL_RESOLUTION}
+   * it stays suspended until an operator retries or cancels it.
    *
-   * @param evidence its result is stored as the contract of each Work stores results; where that is
-   *     JSON, a text must be JSON
+   * @param filter the jobs to resolve
+   * @param evidence the outcome at the provider; a string result must be valid JSON if the contract
+   *     stores JSON
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
+   * @throws FenceException DUR100 if the evidence is unknown or its result cannot be encoded
    */
-  CommandResult resolve(WorkFilter which, Evidence<?> evidence, AuditInfo decision);
+  CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
   /**
-   * Cancels Work that has not ended. Where an effect may have happened, the request is recorded and
-   * the Work ends as soon as that is known.
+   * Cancels unfinished jobs. If an effect may have happened, the request is recorded and the job
+   * finishes once the outcome is known.
+   *
+   * @param filter the jobs to cancel
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
    */
-  CommandResult cancel(WorkFilter which, AuditInfo decision);
+  CommandResult cancel(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Releases Work that was accepted before the last change of the epoch, and waits since then.
+   * Releases jobs of earlier epochs after a restore, or any other event that may have lost commits.
+   * The database may have no record of effects that happened, so only jobs that are safe to repeat
+   * run. The others wait for {@link #resolve} or a reconciler.
    *
-   * @param wasRestored whether the database was restored from a backup, or may have lost commits
-   *     otherwise. Then effects may have happened that it has forgotten: Work that may be repeated
-   *     runs, and all other Work waits for {@link #resolve} or a reconciler
+   * @param filter the jobs to release
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
    */
-  CommandResult release(WorkFilter which, boolean wasRestored, AuditInfo decision);
+  CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit);
 
-  /** Returns an operator that answers decisions about Work the same and changes nothing. */
+  /**
+   * Releases jobs of earlier epochs after a rotation that lost no commits. Every job continues from
+   * its recorded state. If commits may have been lost, use {@link #releaseAfterRestore}: this
+   * method could then repeat an effect.
+   *
+   * @param filter the jobs to release
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
+   */
+  CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit);
+
+  /**
+   * Creates an operator that evaluates job commands without changing anything. Its {@link
+   * #disableScope}, {@link #drain} and {@link #resume} methods throw {@link FenceException} DUR100.
+   *
+   * @return the dry-run operator
+   */
   WorkOperator dryRun();
 
   /**
-   * Returns an operator that tells how far a decision has come.
+   * Creates an operator that reports the progress of job commands.
    *
-   * @param listener is given the sum so far after each transaction
+   * @param listener receives the running total after each batch, on the calling thread
+   * @return a copy with this listener
    */
   WorkOperator onProgress(Consumer<CommandResult> listener);
 
-  /** Lists all tenants by name. */
+  /** {@return all scopes, ordered by name} */
   List<ScopeView> scopes();
 
   /**
-   * Disables a tenant for good: nothing is accepted for it from then on, and its Work is suspended.
-   * Waits up to a minute for transactions that use the tenant.
+   * Permanently disables a scope: its jobs are suspended and new jobs are rejected. Waits up to one
+   * minute for open transactions that use the scope.
    *
-   * @return how many Works were suspended; 0 when the tenant was disabled before
-   * @throws FenceException DUR113 when there is no such tenant, DUR118 when transactions are still
-   *     in the way
+   * @param scope the scope to disable
+   * @param audit the reason, actor and command ID
+   * @return the number of suspended jobs; 0 if another command already disabled the scope
+   * @throws FenceException DUR113 if the scope does not exist, DUR118 if the wait times out, DUR102
+   *     if the command ID was used with another actor or reason
    */
-  long disableScope(String tenant, AuditInfo decision);
+  long disableScope(String scope, AuditInfo audit);
 
-  /** Lists up to 1,000 workers, the one that reported last first. */
+  /** {@return up to 1,000 workers, most recent heartbeat first} */
   List<WorkerView> workers();
 
   /**
-   * Asks a worker to take no more Work; it hears that with its next heartbeat.
+   * Stops a worker from claiming jobs, starting with its next heartbeat.
    *
-   * @return whether there is such a worker, which has not stopped
+   * @param workerId the ID from {@link #workers}
+   * @return false if the worker is unknown or has stopped
    */
   boolean drain(UUID workerId);
 
   /**
-   * Takes {@link #drain} back.
+   * Lets a drained worker claim jobs again, starting with its next heartbeat.
    *
-   * @return whether there is such a worker, which has not stopped
+   * @param workerId the ID from {@link #workers}
+   * @return false if the worker is unknown or has stopped
    */
   boolean resume(UUID workerId);
 }

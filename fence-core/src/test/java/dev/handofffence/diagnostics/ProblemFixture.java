@@ -166,7 +166,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem releaseOfReadyWork() {
-    return refused(operator().release(about(SCOPE, accept()), false, TICKET));
+    return refused(operator().releaseAfterRotation(about(SCOPE, accept()), TICKET));
   }
 
   Problem resolutionWithoutItsResult() {

@@ -153,7 +153,7 @@ final class Library implements AutoCloseable {
         return text(lostLeases.settle(runtime, List.of(lease)).get(0));
       }
       case RELEASE_SCOPE -> {
-        CommandResult released = operator.release(ofScope(work), false, TICKET);
+        CommandResult released = operator.releaseAfterRotation(ofScope(work), TICKET);
         return answer(released, Long.toString(released.changed()));
       }
       case DISABLE_SCOPE -> {
@@ -235,7 +235,7 @@ final class Library implements AutoCloseable {
     return switch (act) {
       case CANCEL -> operator.cancel(only, TICKET);
       case RUN_AGAIN -> operator.retry(onRevision, TICKET);
-      case RELEASE -> operator.release(onRevision, true, TICKET);
+      case RELEASE -> operator.releaseAfterRestore(onRevision, TICKET);
       case PROVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
       case PROVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
       default -> throw new IllegalArgumentException(act.name());

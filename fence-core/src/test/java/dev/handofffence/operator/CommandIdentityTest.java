@@ -128,7 +128,7 @@ class CommandIdentityTest {
             List.of(
                 operator.resolve(only, Evidence.applied(null), decision),
                 operator.resolve(only, Evidence.applied("sent"), decision),
-                operator.release(only, true, decision),
+                operator.releaseAfterRestore(only, decision),
                 operator.retry(only, decision),
                 operator.cancel(only, decision)))
         .allSatisfy(answer -> assertRefused(answer, Problem.IDEMPOTENCY_CONFLICT));

@@ -25,7 +25,6 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.operator.ScopeDisabler;
-import dev.handofffence.internal.operator.WhoAndWhy;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
@@ -181,7 +180,7 @@ class DisableScopeTest {
               () ->
                   impatient.disable(
                       busy,
-                      WhoAndWhy.because("bankrupt").actor("olga").commandId("1"),
+                      AuditInfo.reason("bankrupt").actor("olga").commandId("1"),
                       Duration.ofMillis(300)))
           .isInstanceOf(FenceException.class)
           .hasMessageStartingWith("DUR118")

@@ -231,14 +231,15 @@ class EpochReleaseTest {
                   batches.add(done.changed());
                   throw new IllegalStateException("killed");
                 });
-    assertThatThrownBy(() -> dying.release(ofScope(), true, first)).hasMessage("killed");
+    assertThatThrownBy(() -> dying.releaseAfterRestore(ofScope(), first)).hasMessage("killed");
     assertThat(batches.get(0)).isBetween(1L, 1_099L);
 
-    assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
-    assertThat(scene.operator().release(ofScope(), true, first)).hasToString("1100 changed");
+    assertThat(scene.operator().releaseAfterRestore(ofScope(), first)).hasToString("1100 changed");
+    assertThat(scene.operator().releaseAfterRestore(ofScope(), first)).hasToString("1100 changed");
     UUID work = scene.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId();
     assertRefused(
-        scene.operator().release(about(scope, work), false, first), Problem.IDEMPOTENCY_CONFLICT);
+        scene.operator().releaseAfterRotation(about(scope, work), first),
+        Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(
             scene.store.database.queryValue(
@@ -259,7 +260,9 @@ class EpochReleaseTest {
 
   /** Releases all of the scope. */
   private CommandResult release(boolean wasRestored) {
-    return scene.operator().release(ofScope(), wasRestored, TICKET);
+    return wasRestored
+        ? scene.operator().releaseAfterRestore(ofScope(), TICKET)
+        : scene.operator().releaseAfterRotation(ofScope(), TICKET);
   }
 
   private WorkFilter ofScope() {

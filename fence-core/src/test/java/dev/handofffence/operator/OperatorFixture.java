@@ -85,7 +85,7 @@ public final class OperatorFixture implements AutoCloseable {
 
   /** Releases it as Work of a store that was restored. */
   public CommandResult release(String scope, UUID work) {
-    return operator().release(about(scope, work), true, TICKET);
+    return operator().releaseAfterRestore(about(scope, work), TICKET);
   }
 
   public CommandResult resolve(String scope, UUID work, Evidence<?> evidence) {

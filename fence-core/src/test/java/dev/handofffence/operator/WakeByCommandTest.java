@@ -76,7 +76,7 @@ class WakeByCommandTest {
     scene.store.rotateEpoch();
     idleHost();
 
-    assertDone(scene.operator().release(WorkFilter.all().withScope(scope), false, TICKET));
+    assertDone(scene.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
 
     assertThat(notifications()).isEqualTo(1);
   }

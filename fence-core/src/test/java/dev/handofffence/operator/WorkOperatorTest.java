@@ -243,7 +243,7 @@ class WorkOperatorTest {
     store.rotateEpoch();
     assertThat(ids(byState(WorkState.SUSPENDED).withCode("epoch_changed"))).hasSize(2);
 
-    assertThat(operator.release(all(), true, DECISION).changed()).isEqualTo(2);
+    assertThat(operator.releaseAfterRestore(all(), DECISION).changed()).isEqualTo(2);
 
     assertThat(only(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
     assertThat(only(operator.list(byKey("order-2"), 1)).suspendReason())
@@ -255,7 +255,7 @@ class WorkOperatorTest {
     accept(contract(ProviderSafety.MANUAL_RESOLUTION), "tenant-b", "order-2");
     store.rotateEpoch();
 
-    assertThat(operator.release(all(), false, DECISION).changed()).isEqualTo(1);
+    assertThat(operator.releaseAfterRotation(all(), DECISION).changed()).isEqualTo(1);
 
     assertThat(only(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
   }

@@ -34,7 +34,8 @@ final class Operators {
   int decideAll() {
     WorkOperator operator = stage.operator();
     AuditInfo release = decision("release");
-    long changed = Retries.ask(() -> operator.release(WorkFilter.all(), true, release)).changed();
+    long changed =
+        Retries.ask(() -> operator.releaseAfterRestore(WorkFilter.all(), release)).changed();
     for (ScopeView scope : Retries.ask(operator::scopes)) {
       WorkFilter suspended = WorkFilter.byState(WorkState.SUSPENDED).withScope(scope.scope());
       for (WorkView work : Retries.ask(() -> operator.list(suspended, 1_000))) {

@@ -7,7 +7,6 @@ import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
 import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.operator.ScopeDisabler;
-import dev.handofffence.internal.operator.WhoAndWhy;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -90,7 +89,7 @@ final class Stage implements AutoCloseable {
 
   /** Disables a scope, unless transactions are in the way for longer than that. */
   void disable(String scope, Duration patience) {
-    WhoAndWhy decision = WhoAndWhy.because("gone").actor("turmoil").commandId("gone");
+    AuditInfo decision = AuditInfo.reason("gone").actor("turmoil").commandId("gone");
     new ScopeDisabler(store, operators).disable(scope, decision, patience);
   }
 

@@ -209,7 +209,7 @@ class ReconcilerLimitsTest {
     WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
     assertThat(worker.reconcile(PASS).asked()).isZero();
 
-    assertDone(store.operator().release(WorkFilter.all(), true, TICKET));
+    assertDone(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
     makeDue(work);
     assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);

@@ -76,6 +76,6 @@ public final class Main {
   }
 
   static URI jobsPage(ConsoleServer console) {
-    return URI.create("http://localhost:" + console.address().getPort() + "/works");
+    return URI.create("http://localhost:" + console.address().getPort() + "/work");
   }
 }

@@ -7,7 +7,6 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.Identifiers;
 import java.util.Map;
 import java.util.UUID;
 
@@ -23,7 +22,7 @@ public final class AmbiguousWork {
   }
 
   public String scope() {
-    return Identifiers.check("scope id", row.get(SCOPE.SCOPE_ID));
+    return row.get(SCOPE.SCOPE_ID);
   }
 
   public UUID workId() {

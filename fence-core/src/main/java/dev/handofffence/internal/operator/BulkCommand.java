@@ -2,8 +2,10 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +20,8 @@ final class BulkCommand {
   private final DataSource login;
   private final StoreIdentity store;
   private final Proposal proposal;
-  private final WhoAndWhy decision;
-  private final Filter filter;
+  private final AuditInfo decision;
+  private final WorkFilter filter;
   private final boolean isDry;
 
   /**
@@ -31,8 +33,8 @@ final class BulkCommand {
       DataSource login,
       StoreIdentity store,
       Proposal proposal,
-      WhoAndWhy decision,
-      Filter filter,
+      AuditInfo decision,
+      WorkFilter filter,
       boolean isDry) {
     this.login = login;
     this.store = store;
@@ -46,30 +48,25 @@ final class BulkCommand {
    * Decides about Works of one scope. One that stays locked holds up the others only until they are
    * decided about without it.
    */
-  Tally decide(List<WorkView> works) {
+  CommandResult decide(List<WorkView> works) {
     try {
       return tryAll(works);
     } catch (FenceException e) {
       if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
         throw e;
       } else if (works.size() == 1) {
-        return Tally.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
+        return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
       }
       int half = works.size() / 2;
       return decide(works.subList(0, half)).plus(decide(works.subList(half, works.size())));
     }
   }
 
-  private Tally tryAll(List<WorkView> works) {
+  private CommandResult tryAll(List<WorkView> works) {
     Map<UUID, OptionalLong> revisions =
         works.stream().collect(Collectors.toMap(WorkView::workId, this::revision));
     CommandBatch decisions =
-        new CommandBatch(
-            store,
-            proposal,
-            decision,
-            Identifiers.check("scope id", works.get(0).scope()),
-            revisions);
+        new CommandBatch(store, proposal, decision, works.get(0).scope(), revisions);
     return isDry ? decisions.tryOut(login) : decisions.carryOut(login);
   }
 
@@ -78,10 +75,10 @@ final class BulkCommand {
    * longer match when its turn comes; one that a person has named may be cancelled as it is then.
    */
   private OptionalLong revision(WorkView work) {
-    if (filter.revision() != null) {
-      return OptionalLong.of(filter.revision());
+    if (filter.revision().isPresent()) {
+      return OptionalLong.of(filter.revision().get());
     }
-    boolean isNamed = filter.id() != null || filter.key() != null;
+    boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
     return isNamed && !proposal.restsOnARevision()
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());

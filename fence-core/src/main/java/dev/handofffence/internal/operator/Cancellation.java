@@ -7,6 +7,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -59,15 +60,15 @@ public final class Cancellation {
   }
 
   private CommandBatch decisions(String scope, UUID work) {
-    WhoAndWhy decision =
-        WhoAndWhy.because("cancelled by the application")
+    AuditInfo decision =
+        AuditInfo.reason("cancelled by the application")
             .actor("application")
             .commandId(UUID.randomUUID().toString());
     return new CommandBatch(
         store, Proposal.cancel(), decision, scope, Map.of(work, OptionalLong.empty()));
   }
 
-  private static Tally inSavepoint(Connection transaction, CommandBatch decisions)
+  private static CommandResult inSavepoint(Connection transaction, CommandBatch decisions)
       throws SQLException {
     Row caller =
         new RoundTrip()
@@ -75,7 +76,7 @@ public final class Cancellation {
             .send(transaction, null)
             .get(0)
             .get(0);
-    Tally result;
+    CommandResult result;
     try {
       requireReadCommitted(caller.get(CallersSavepointSql.ISOLATION));
       result = decisions.carryOut(transaction, CommandSql.BEGIN_CALLERS);

@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.store.CanonicalDigest;
+import dev.handofffence.operator.AuditInfo;
 import java.security.MessageDigest;
 import java.util.Collection;
 import java.util.UUID;
@@ -16,7 +17,7 @@ final class Command {
 
   private final CommandKind kind;
   private final String scope;
-  private final WhoAndWhy decision;
+  private final AuditInfo decision;
   private final byte[] fingerprint;
 
   /**
@@ -25,18 +26,18 @@ final class Command {
    * @param decision a complete one
    * @param content everything that is asked for beside the kind
    */
-  Command(CommandKind kind, String scope, WhoAndWhy decision, String content) {
+  Command(CommandKind kind, String scope, AuditInfo decision, String content) {
     this.kind = kind;
     this.scope = scope;
     this.decision = decision;
     this.fingerprint = fingerprint(kind, decision, content);
   }
 
-  static byte[] fingerprint(CommandKind kind, WhoAndWhy decision, String content) {
+  static byte[] fingerprint(CommandKind kind, AuditInfo decision, String content) {
     return new CanonicalDigest(PURPOSE)
         .text(kind.text())
-        .text(decision.id())
-        .text(decision.actor())
+        .text(decision.commandId().orElseThrow())
+        .text(decision.actor().orElseThrow())
         .text(decision.reason())
         .text(content)
         .sum();
@@ -44,7 +45,7 @@ final class Command {
 
   /** Returns the id under which the decision about one Work is kept. */
   String idFor(UUID work) {
-    return decision.id() + ":" + work;
+    return decision.commandId().orElseThrow() + ":" + work;
   }
 
   /** Whether it asks for the same as a command that was carried out; only its id is known to be. */
@@ -57,7 +58,7 @@ final class Command {
     return CommandPreambleSql.scope(scope)
         .set("fingerprint", fingerprint)
         .set("kind", kind.text())
-        .set("actor", decision.actor())
+        .set("actor", decision.actor().orElseThrow())
         .set("reason", decision.reason())
         .set("work_ids", works.toArray(UUID[]::new))
         .set("command_ids", works.stream().map(this::idFor).toArray(String[]::new));

@@ -13,6 +13,8 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -44,7 +46,7 @@ final class CommandBatch {
   CommandBatch(
       StoreIdentity store,
       Proposal proposal,
-      WhoAndWhy decision,
+      AuditInfo decision,
       String scope,
       Map<UUID, OptionalLong> works) {
     this.store = store;
@@ -56,8 +58,8 @@ final class CommandBatch {
   /** The Works that the proposal fits, and why it does not fit the others. */
   private record Judgement(List<LockedWork> fit, Map<Problem, Long> refused) {
 
-    Tally tally() {
-      return Tally.of(fit.size(), refused);
+    CommandResult tally() {
+      return CommandResult.of(fit.size(), refused);
     }
   }
 
@@ -66,7 +68,7 @@ final class CommandBatch {
    *
    * @throws dev.handofffence.FenceException DUR118 when one of the Works stays locked
    */
-  Tally carryOut(DataSource login) {
+  CommandResult carryOut(DataSource login) {
     return Refusable.run(
         () ->
             OwnTransaction.run(
@@ -78,7 +80,7 @@ final class CommandBatch {
    *
    * @param begin {@link CommandSql#BEGIN} or {@link CommandSql#BEGIN_CALLERS}
    */
-  Tally carryOut(Connection transaction, Script begin) throws SQLException {
+  CommandResult carryOut(Connection transaction, Script begin) throws SQLException {
     Binds binds = command.binds(works.keySet());
     Judgement judged =
         judge(
@@ -96,7 +98,7 @@ final class CommandBatch {
   }
 
   /** Judges without locks; writes nothing. */
-  Tally tryOut(DataSource login) {
+  CommandResult tryOut(DataSource login) {
     Binds binds = command.binds(works.keySet());
     return AutocommitConnection.with(
         login,

@@ -21,6 +21,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.WorkCount;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
@@ -94,9 +95,9 @@ final class CountSql {
         .and(WORK.PAYLOAD.isNotNull());
   }
 
-  static Count read(Row row) {
+  static WorkCount read(Row row) {
     Duration age = row.get(AGE);
-    return new Count(
+    return new WorkCount(
         row.get(CONTRACT.NAME),
         WorkState.valueOf(row.get(STATE).toUpperCase(Locale.ROOT)),
         Optional.ofNullable(row.get(CODE)),

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operator;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkContract;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -34,8 +35,8 @@ public final class ReconciliationWriter {
    */
   public <R> CommandResult record(
       AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> answer) {
-    WhoAndWhy decision =
-        WhoAndWhy.because(
+    AuditInfo decision =
+        AuditInfo.reason(
                 "The registered reconciler says that the effect "
                     + (answer.isApplied() ? "happened" : "did not happen"))
             .actor(ACTOR)

@@ -12,6 +12,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -41,7 +42,7 @@ public final class ScopeDisabler {
    * @throws FenceException DUR113 when there is no such scope, DUR102 when the id was used with
    *     another content, DUR118 when transactions are in the way until patience runs out
    */
-  public long disable(String scope, WhoAndWhy decision, Duration patience) {
+  public long disable(String scope, AuditInfo decision, Duration patience) {
     Command command = new Command(CommandKind.DISABLE_SCOPE, scope, decision, "");
     Binds binds =
         command

@@ -6,6 +6,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,12 +30,12 @@ final class Search {
   private static final int PAGE = 500;
 
   private final DataSource login;
-  private final Filter filter;
+  private final WorkFilter filter;
   private final Long[] scopes;
   private final Source source;
   private @Nullable UUID before = SearchSql.ABOVE_ALL;
 
-  Search(DataSource login, Filter filter, Long[] scopes, Source source) {
+  Search(DataSource login, WorkFilter filter, Long[] scopes, Source source) {
     this.login = login;
     this.filter = filter;
     this.scopes = scopes;
@@ -58,15 +59,15 @@ final class Search {
    *
    * @param everywhere where the filter names neither a Work nor a state
    */
-  static Source source(Filter filter, Source everywhere) {
-    if (filter.id() != null) {
+  static Source source(WorkFilter filter, Source everywhere) {
+    if (filter.workId().isPresent()) {
       return Source.BY_ID;
-    } else if (filter.key() != null) {
+    } else if (filter.key().isPresent()) {
       return Source.BY_KEY;
-    } else if (filter.state() == null || everywhere == Source.OF_OLD_EPOCH) {
+    } else if (filter.state().isEmpty() || everywhere == Source.OF_OLD_EPOCH) {
       return everywhere;
     }
-    return switch (filter.state()) {
+    return switch (filter.state().get()) {
       case READY -> Source.UNENDED;
       case LEASED -> Source.LEASED;
       case SUSPENDED -> Source.SUSPENDED;

@@ -27,6 +27,8 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -40,7 +42,6 @@ import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds Works of several scopes, the last accepted first. Each search looks at a bounded number of
@@ -114,21 +115,16 @@ final class SearchSql {
     return Objects.requireNonNull(SCRIPTS.get(source));
   }
 
-  static Binds binds(Filter filter, Long[] scopeKeys) {
+  static Binds binds(WorkFilter filter, Long[] scopeKeys) {
     return new Binds()
         .set("scope_keys", scopeKeys)
-        .set("key", orAny(filter.key()))
-        .set("work_id", filter.id() == null ? CommandPreambleSql.NO_WORK : filter.id())
-        .set("state", filter.state() == null ? ANY : filter.state().name().toLowerCase(Locale.ROOT))
-        .set("contract", orAny(filter.contractName()))
-        .set("code", orAny(filter.codeOrReason()))
+        .set("key", filter.key().orElse(ANY))
+        .set("work_id", filter.workId().orElse(CommandPreambleSql.NO_WORK))
         .set(
-            "since",
-            filter.changedSince() == null ? 0.0 : filter.changedSince().toEpochMilli() / 1000.0);
-  }
-
-  private static String orAny(@Nullable String value) {
-    return value == null ? ANY : value;
+            "state", filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
+        .set("contract", filter.contract().orElse(ANY))
+        .set("code", filter.code().orElse(ANY))
+        .set("since", filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
   }
 
   private static Script script(Select<Record2<Long, UUID>> source) {

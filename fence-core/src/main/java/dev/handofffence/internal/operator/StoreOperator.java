@@ -1,4 +1,5 @@
 package dev.handofffence.internal.operator;
+import dev.handofffence.internal.validation.Arguments;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
@@ -75,26 +76,32 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public List<WorkCount> counts() {
-    Map<List<Object>, Count> counts = new LinkedHashMap<>();
+    Map<List<Object>, WorkCount> counts = new LinkedHashMap<>();
     store();
-    for (Long[] scopes : scopes(Filter.ALL)) {
+    for (Long[] scopes : scopes(WorkFilter.all())) {
       ask(CountSql.COUNT, new Binds().set("scope_keys", scopes)).get(0).stream()
           .map(CountSql::read)
-          .forEach(count -> counts.merge(count.group(), count, Count::plus));
+          .forEach(
+              count ->
+                  counts.merge(
+                      List.of(count.contract(), count.state(), count.code()),
+                      count,
+                      StoreOperator::sum));
     }
     return counts.values().stream()
-        .sorted(Comparator.comparingLong(Count::count).reversed())
-        .<WorkCount>map(count -> count)
+        .sorted(Comparator.comparingLong(WorkCount::count).reversed())
         .toList();
   }
 
+  private static WorkCount sum(WorkCount a, WorkCount b) {
+    Duration oldest = a.age().compareTo(b.age()) > 0 ? a.age() : b.age();
+    return new WorkCount(a.contract(), a.state(), a.code(), a.count() + b.count(), oldest);
+  }
+
   @Override
-  public List<WorkView> list(WorkFilter which, int limit) {
-    if (limit < 1 || limit > MOST) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST, "limit is " + limit + "; allowed are 1 to " + MOST);
-    }
-    Filter filter = (Filter) which;
+  public List<WorkView> list(WorkFilter filter, int limit) {
+    Arguments.between("limit", limit, 1, MOST);
+
     List<WorkView> found = new ArrayList<>();
     store();
     for (Long[] scopes : scopes(filter)) {
@@ -112,7 +119,7 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
-    long scope = ScopeKey.of(Identifiers.check("scope id", work.scope()));
+    long scope = ScopeKey.of(work.scope());
     return AutocommitConnection.<Optional<WorkContent>>withAnyIsolation(
         login,
         "Reading what a Work carries",
@@ -122,28 +129,33 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public CommandResult retry(WorkFilter which, AuditInfo decision) {
-    return decide(Proposal.retry(), which, decision);
+  public CommandResult retry(WorkFilter filter, AuditInfo decision) {
+    return decide(Proposal.retry(), filter, decision);
   }
 
   @Override
-  public CommandResult cancel(WorkFilter which, AuditInfo decision) {
-    return decide(Proposal.cancel(), which, decision);
+  public CommandResult cancel(WorkFilter filter, AuditInfo decision) {
+    return decide(Proposal.cancel(), filter, decision);
   }
 
   @Override
-  public CommandResult release(WorkFilter which, boolean wasRestored, AuditInfo decision) {
-    return decide(Proposal.release(wasRestored), which, decision);
+  public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo decision) {
+    return decide(Proposal.release(true), filter, decision);
   }
 
   @Override
-  public CommandResult resolve(WorkFilter which, Evidence<?> evidence, AuditInfo decision) {
+  public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo decision) {
+    return decide(Proposal.release(false), filter, decision);
+  }
+
+  @Override
+  public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo decision) {
     if (evidence.isUnknown()) {
-      throw new FenceException(Problem.INVALID_REQUEST, "evidence that says nothing");
+      throw Arguments.invalid("evidence that says nothing");
     }
     KnownResult result = KnownResult.of(evidence, this::isJson);
     return decide(
-        Proposal.prove(CommandKind.RESOLVE, evidence.isApplied(), result), which, decision);
+        Proposal.prove(CommandKind.RESOLVE, evidence.isApplied(), result), filter, decision);
   }
 
   private boolean isJson(String text) {
@@ -153,15 +165,15 @@ public final class StoreOperator implements WorkOperator {
         .get(0, Boolean.class);
   }
 
-  private CommandResult decide(Proposal proposal, WorkFilter which, AuditInfo decision) {
-    Filter filter = (Filter) which;
+  private CommandResult decide(Proposal proposal, WorkFilter filter, AuditInfo decision) {
+
     StoreIdentity store = store();
-    WhoAndWhy given = (WhoAndWhy) decision;
-    WhoAndWhy complete = complete(given);
+
+    AuditInfo complete = complete(decision);
     BulkCommand commands = new BulkCommand(login, store, proposal, complete, filter, isDry);
     Source source = Search.source(filter, proposal.everywhere());
     List<Long[]> scopes = scopes(filter);
-    Tally sum = Tally.NONE;
+    CommandResult sum = CommandResult.of(0, Map.of());
     for (Long[] some : scopes) {
       Search together = new Search(login, filter, some, source);
       Search.Page first = together.next();
@@ -176,13 +188,14 @@ public final class StoreOperator implements WorkOperator {
         }
       }
     }
-    return isDry || !given.mayBeRepeated()
+    return isDry || decision.commandId().isEmpty()
         ? sum
-        : Tally.of(changedEver(proposal, complete, scopes), sum.refused());
+        : CommandResult.of(changedEver(proposal, complete, scopes), sum.refused());
   }
 
-  private Tally decide(BulkCommand commands, Search.@Nullable Page page, Tally before) {
-    Tally sum = before;
+  private CommandResult decide(
+      BulkCommand commands, Search.@Nullable Page page, CommandResult before) {
+    CommandResult sum = before;
     if (page != null) {
       for (List<WorkView> ofScope : page.byScope()) {
         sum = sum.plus(commands.decide(ofScope));
@@ -193,10 +206,10 @@ public final class StoreOperator implements WorkOperator {
   }
 
   /** Counts what earlier calls with the same decision have changed as well. */
-  private long changedEver(Proposal proposal, WhoAndWhy decision, List<Long[]> scopes) {
+  private long changedEver(Proposal proposal, AuditInfo decision, List<Long[]> scopes) {
     Binds binds =
         new Binds()
-            .set("command_id", decision.id())
+            .set("command_id", decision.commandId().orElseThrow())
             .set("fingerprint", Command.fingerprint(proposal.kind(), decision, proposal.content()));
     long changed = 0;
     for (Long[] some : scopes) {
@@ -206,12 +219,21 @@ public final class StoreOperator implements WorkOperator {
     return changed;
   }
 
-  private WhoAndWhy complete(WhoAndWhy decision) {
-    return decision.complete(
-        decision.givenActor() == null
-            ? AutocommitConnection.withAnyIsolation(
-                login, "Asking for the login", connection -> connection.getMetaData().getUserName())
-            : decision.givenActor());
+  private AuditInfo complete(AuditInfo decision) {
+    return decision
+        .actor(decision.actor().orElseGet(this::currentRole))
+        .commandId(decision.commandId().orElseGet(() -> UUID.randomUUID().toString()));
+  }
+
+  private String currentRole() {
+    return AutocommitConnection.withAnyIsolation(
+        login, "Reading the current role", connection -> connection.getMetaData().getUserName());
+  }
+
+  private void rejectDryRun(String method) {
+    if (isDry) {
+      throw Arguments.invalid(method + "() does not support dry runs");
+    }
   }
 
   @Override
@@ -235,8 +257,9 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public long disableScope(String tenant, AuditInfo decision) {
+    rejectDryRun("disableScope");
     return new ScopeDisabler(store(), login)
-        .disable(Identifiers.check("scope id", tenant), complete((WhoAndWhy) decision), PATIENCE);
+        .disable(Identifiers.check("scope id", tenant), complete(decision), PATIENCE);
   }
 
   @Override
@@ -256,6 +279,7 @@ public final class StoreOperator implements WorkOperator {
   }
 
   private boolean request(UUID workerId, boolean drain) {
+    rejectDryRun(drain ? "drain" : "resume");
     store();
     Binds binds = new Binds().set("worker_id", workerId).set("drain", drain);
     return AutocommitConnection.with(
@@ -275,13 +299,11 @@ public final class StoreOperator implements WorkOperator {
   }
 
   /** Returns the keys of the scopes to look through, some hundred at a time. */
-  private List<Long[]> scopes(Filter filter) {
+  private List<Long[]> scopes(WorkFilter filter) {
     List<Long> keys =
-        filter.tenant() != null
-            ? List.of(ScopeKey.of(filter.tenant()))
-            : allTenants().stream()
-                .map(t -> ScopeKey.of(Identifiers.check("scope id", t.scope())))
-                .toList();
+        filter.scope().isPresent()
+            ? List.of(ScopeKey.of(filter.scope().get()))
+            : allTenants().stream().map(t -> ScopeKey.of(t.scope())).toList();
     List<Long[]> some = new ArrayList<>();
     for (int from = 0; from < keys.size(); from += SCOPES) {
       some.add(keys.subList(from, Math.min(from + SCOPES, keys.size())).toArray(Long[]::new));

@@ -10,7 +10,6 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
@@ -57,8 +56,7 @@ final class WorkDetailsSql {
   private WorkDetailsSql() {}
 
   static Binds binds(WorkView work) {
-    return CommandPreambleSql.scope(Identifiers.check("scope id", work.scope()))
-        .set("work_id", work.workId());
+    return CommandPreambleSql.scope(work.scope()).set("work_id", work.workId());
   }
 
   /**

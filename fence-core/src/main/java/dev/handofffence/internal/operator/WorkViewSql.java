@@ -98,12 +98,12 @@ final class WorkViewSql {
   static WorkView view(Row row) {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
     boolean runs = state == WorkState.READY || state == WorkState.LEASED;
-    return new WorkView(
+    return new WorkSnapshot(
         row.get(WORK_STATE.WORK_ID),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK_STATE.IDEMPOTENCY_KEY),
         row.get(CONTRACT.NAME),
-        row.get(CONTRACT.VERSION),
+        Integer.parseInt(row.get(CONTRACT.VERSION)),
         ProviderSafety.valueOf(row.get(CONTRACT.PROVIDER_SAFETY).name().toUpperCase(Locale.ROOT)),
         row.get(CONTRACT.RESULT_FORMAT),
         state,

@@ -16,13 +16,13 @@ final class AuditOptions {
   String reason;
 
   @Option(
-      names = "--by",
+      names = "--actor",
       paramLabel = "NAME",
       description = "Who decides; your name on this machine by default.")
   private @Nullable String actor;
 
   @Option(
-      names = "--decision",
+      names = "--command-id",
       paramLabel = "ID",
       description =
           "Such as a ticket. The same decision, repeated, goes on and does nothing twice.")

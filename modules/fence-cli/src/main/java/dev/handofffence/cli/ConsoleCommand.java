@@ -44,7 +44,7 @@ final class ConsoleCommand extends StoreCommand {
   private boolean hasPayloads;
 
   @Option(
-      names = "--by",
+      names = "--actor",
       paramLabel = "NAME",
       description = "Who decides; your name on this machine by default.")
   private @Nullable String actor;

@@ -36,7 +36,7 @@ abstract class DecisionCommand extends StoreCommand {
     WorkOperator operator = operator().onProgress(this::report);
     WorkFilter filter = which.filter(operator);
     if (which.isKeyOfSeveral(operator, filter)) {
-      err().println("Several tenants have Work with this key. Say --tenant, or give its id.");
+      err().println("Several scopes have Work with this key. Say --scope, or give its id.");
       return Exit.WRONG_USE;
     }
     CommandResult decided = decide(isDryRun ? operator.dryRun() : operator, filter, why.decision());

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 final class DoctorCommand extends StoreCommand {
 
   @Option(
-      names = "--longest-transaction",
+      names = "--max-transaction-age",
       paramLabel = "TIME",
       defaultValue = "1m",
       converter = Times.LengthConverter.class,
@@ -29,7 +29,7 @@ final class DoctorCommand extends StoreCommand {
   public Integer call() {
     List<Finding> findings = WorkStore.of(login.dataSource()).diagnose(longestTransaction);
     if (asJson) {
-      Rows rows = Rows.of("what", "fix");
+      Rows rows = Rows.of("message", "fix");
       findings.forEach(finding -> rows.add(finding.message(), finding.fix()));
       rows.print(out(), true);
     } else if (findings.isEmpty()) {

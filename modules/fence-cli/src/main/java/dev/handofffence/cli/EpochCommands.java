@@ -94,7 +94,11 @@ final class EpochCommands {
     public Integer call() {
       var operator = isDryRun ? operator().dryRun() : operator();
       return Output.decided(
-          this, operator.release(WorkFilter.all(), past.isRestored, why.decision()), isDryRun);
+          this,
+          past.isRestored
+              ? operator.releaseAfterRestore(WorkFilter.all(), why.decision())
+              : operator.releaseAfterRotation(WorkFilter.all(), why.decision()),
+          isDryRun);
     }
   }
 }

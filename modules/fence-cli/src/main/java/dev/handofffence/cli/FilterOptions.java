@@ -18,8 +18,8 @@ final class FilterOptions {
       description = "The idempotency key that it was accepted with, such as order-4711, or its id.")
   private @Nullable String key;
 
-  @Option(names = "--tenant", paramLabel = "NAME", description = "Of this tenant.")
-  private @Nullable String tenant;
+  @Option(names = "--scope", paramLabel = "NAME", description = "Of this scope.")
+  private @Nullable String scope;
 
   @Option(names = "--state", paramLabel = "STATE", description = "One of ${COMPLETION-CANDIDATES}.")
   private @Nullable WorkState state;
@@ -46,7 +46,7 @@ final class FilterOptions {
   }
 
   private boolean isFiltered() {
-    return tenant != null || state != null || contract != null || code != null || since != null;
+    return scope != null || state != null || contract != null || code != null || since != null;
   }
 
   /** Says that nothing matches, and what is often the reason. */
@@ -60,15 +60,15 @@ final class FilterOptions {
                 : ". Give the whole key, as it was accepted.");
   }
 
-  /** Whether a key was given that Work of more than one tenant has. */
+  /** Whether a key was given that Work of more than one scope has. */
   boolean isKeyOfSeveral(WorkOperator operator, WorkFilter filter) {
-    return key != null && tenant == null && operator.list(filter, 2).size() > 1;
+    return key != null && scope == null && operator.list(filter, 2).size() > 1;
   }
 
   /** Returns the filter. A key may look like an id: it is one when there is such a Work. */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
-    filter = tenant == null ? filter : filter.withScope(tenant);
+    filter = scope == null ? filter : filter.withScope(scope);
     filter = state == null ? filter : filter.withState(state);
     filter = contract == null ? filter : filter.withContract(contract);
     filter = code == null ? filter : filter.withCode(code);

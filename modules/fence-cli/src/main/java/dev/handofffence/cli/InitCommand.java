@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 final class InitCommand extends StoreCommand {
 
   @Option(
-      names = "--one-login",
+      names = "--single-role",
       description = "Creates no logins: the present one does everything. Enough to begin with.")
   private boolean hasOneLogin;
 
@@ -107,7 +107,7 @@ final class InitCommand extends StoreCommand {
           "The role "
               + owner
               + " owns the schema and cannot be the restricted runtime role."
-              + " Pass another --application, or --one-login.");
+              + " Pass another --application, or --single-role.");
     }
     if (owner.equals(defaultOwner)) {
       roles.createOwner(owner);

@@ -14,7 +14,7 @@ final class Output {
   private Output() {}
 
   static int decided(StoreCommand command, CommandResult decided, boolean isDryRun) {
-    Rows refused = Rows.of("works", "code", "problem", "fix");
+    Rows refused = Rows.of("count", "code", "problem", "fix");
     decided
         .refused()
         .forEach(
@@ -48,7 +48,7 @@ final class Output {
 
   static Rows works(List<WorkView> works) {
     Rows rows =
-        Rows.of("key", "tenant", "contract", "state", "code", "attempt", "changed", "due", "id");
+        Rows.of("key", "scope", "contract", "state", "code", "attempt", "changed", "due", "id");
     for (WorkView work : works) {
       rows.add(
           work.key(),
@@ -74,7 +74,7 @@ final class Output {
 
   /**
    * Returns what a person may do now; null when it goes on by itself or has ended well. Names the
-   * id, since other tenants may have a Work with the same key.
+   * id, since other scopes may have a Work with the same key.
    */
   static @Nullable String next(WorkView work) {
     String retry = command("retry", work, "");
@@ -92,17 +92,17 @@ final class Output {
               + command("resolve", work, " --applied");
       case CONTRACT_UNAVAILABLE ->
           "deploy a version that can read the payload, then " + command("retry", work, "");
-      case SCOPE_DISABLED -> "its tenant is disabled: " + command("cancel", work, "");
+      case SCOPE_DISABLED -> "its scope is disabled: " + command("cancel", work, "");
       case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";
     };
   }
 
   private static String command(String verb, WorkView work, String options) {
-    return "fence works %s %s%s --reason \"...\"".formatted(verb, work.workId(), options);
+    return "fence work %s %s%s --reason \"...\"".formatted(verb, work.workId(), options);
   }
 
   static Rows history(WorkDetails work) {
-    Rows rows = Rows.of("time", "event", "attempt", "code", "by", "reason");
+    Rows rows = Rows.of("time", "event", "attempt", "code", "actor", "reason");
     for (WorkHistoryEntry entry : work.history()) {
       rows.add(
           entry.recordedAt(),

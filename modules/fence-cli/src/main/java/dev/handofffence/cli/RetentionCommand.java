@@ -22,7 +22,7 @@ final class RetentionCommand extends StoreCommand {
   private static final int ROWS_OF_A_PASS = 20_000;
 
   @Option(
-      names = "--keep-work",
+      names = "--work-ttl",
       required = true,
       paramLabel = "TIME",
       converter = Times.LengthConverter.class,
@@ -30,7 +30,7 @@ final class RetentionCommand extends StoreCommand {
   private Duration work;
 
   @Option(
-      names = "--keep-keys",
+      names = "--key-ttl",
       defaultValue = "400d",
       paramLabel = "TIME",
       converter = Times.LengthConverter.class,

@@ -5,30 +5,30 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Commands about tenants. */
+/** Commands about scopes. */
 @Command(
-    name = "tenants",
-    description = "Lists tenants, or disables one.",
+    name = "scopes",
+    description = "Lists scopes, or disables one.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {ScopeCommands.ListTenants.class, ScopeCommands.Disable.class})
+    subcommands = {ScopeCommands.ListScopes.class, ScopeCommands.Disable.class})
 final class ScopeCommands {
 
   private ScopeCommands() {}
 
-  /** All tenants. */
-  @Command(name = "list", description = "Lists all tenants by name.")
-  static final class ListTenants extends StoreCommand {
+  /** All scopes. */
+  @Command(name = "list", description = "Lists all scopes by name.")
+  static final class ListScopes extends StoreCommand {
 
     @Override
     public Integer call() {
-      Rows rows = Rows.of("tenant", "state", "changed", "by", "reason");
-      for (ScopeView tenant : operator().scopes()) {
+      Rows rows = Rows.of("scope", "state", "changed", "actor", "reason");
+      for (ScopeView scope : operator().scopes()) {
         rows.add(
-            tenant.scope(),
-            tenant.state(),
-            tenant.changedAt(),
-            tenant.changedBy(),
-            tenant.changeReason());
+            scope.scope(),
+            scope.state(),
+            scope.changedAt(),
+            scope.changedBy(),
+            scope.changeReason());
       }
       rows.print(out(), asJson);
       return Exit.DONE;
@@ -39,22 +39,22 @@ final class ScopeCommands {
   @Command(
       name = "disable",
       description =
-          "Disables a tenant for good: nothing is accepted any more, and its Work is suspended.")
+          "Disables a scope for good: nothing is accepted any more, and its Work is suspended.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Disable extends StoreCommand {
 
     @Parameters(paramLabel = "NAME")
-    private String tenant;
+    private String scope;
 
     @Mixin private AuditOptions why;
 
     @Override
     public Integer call() {
-      long suspended = operator().disableScope(tenant, why.decision());
+      long suspended = operator().disableScope(scope, why.decision());
       if (asJson) {
         Rows.of("suspended").add(suspended).printOne(out(), true);
       } else {
-        out().printf("%s is disabled; %,d suspended%n", tenant, suspended);
+        out().printf("%s is disabled; %,d suspended%n", scope, suspended);
       }
       return Exit.DONE;
     }

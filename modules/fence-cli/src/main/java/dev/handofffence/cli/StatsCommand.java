@@ -11,7 +11,7 @@ final class StatsCommand extends StoreCommand {
 
   @Override
   public Integer call() {
-    Rows rows = Rows.of("contract", "state", "code", "works", "oldest");
+    Rows rows = Rows.of("contract", "state", "code", "count", "oldest");
     for (WorkCount count : operator().counts()) {
       rows.add(count.contract(), count.state(), count.code(), count.count(), count.age());
     }

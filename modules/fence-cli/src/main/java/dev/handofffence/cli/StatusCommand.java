@@ -17,7 +17,7 @@ final class StatusCommand extends StoreCommand {
   public Integer call() throws SQLException {
     WorkStore store = WorkStore.of(login.dataSource());
     List<WorkerView> workers = operator().workers();
-    Rows.of("store", "epoch", "logins", "workers", "tenants", "waiting", "suspended", "failed")
+    Rows.of("store", "epoch", "logins", "workers", "scopes", "waiting", "suspended", "failed")
         .add(
             store.storeId(),
             store.epoch(),

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 
 /** Commands about Work. */
 @Command(
-    name = "works",
+    name = "work",
     description = "Lists Work and decides about it.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
@@ -81,7 +81,7 @@ final class WorkCommands {
           Rows.of(
               "key",
               "id",
-              "tenant",
+              "scope",
               "contract",
               "safety",
               "state",

@@ -30,7 +30,7 @@ final class WorkerCommands {
 
     @Override
     public Integer call() {
-      Rows rows = Rows.of("worker", "state", "started", "silent", "epoch", "id");
+      Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "epoch", "id");
       for (WorkerView worker : operator().workers()) {
         rows.add(
             worker.displayName(),

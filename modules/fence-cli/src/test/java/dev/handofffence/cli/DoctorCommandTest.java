@@ -65,7 +65,7 @@ class DoctorCommandTest {
     List<JsonNode> findings = findings();
 
     assertThat(findings).hasSize(1);
-    assertThat(findings.get(0).get("what").asText()).contains(named);
+    assertThat(findings.get(0).get("message").asText()).contains(named);
     if (cure.equals("sql")) {
       SHELL.sql(findings.get(0).get("fix").asText().replaceFirst(";.*", ""));
     } else {
@@ -81,11 +81,12 @@ class DoctorCommandTest {
       connection.setAutoCommit(false);
       connection.createStatement().execute("SELECT 1");
 
-      assertThat(findings("--longest-transaction", "0s"))
+      assertThat(findings("--max-transaction-age", "0s"))
           .singleElement()
           .satisfies(
               finding ->
-                  assertThat(finding.get("what").asText()).contains("The transaction of session"));
+                  assertThat(finding.get("message").asText())
+                      .contains("The transaction of session"));
       connection.rollback();
     }
   }
@@ -103,7 +104,7 @@ class DoctorCommandTest {
           .singleElement()
           .satisfies(
               finding -> {
-                assertThat(finding.get("what").asText()).startsWith("A pooler is between");
+                assertThat(finding.get("message").asText()).startsWith("A pooler is between");
                 assertThat(finding.get("fix").asText()).startsWith("Set prepareThreshold=0");
               });
       String url =
@@ -120,7 +121,7 @@ class DoctorCommandTest {
     assertThat(findings())
         .anySatisfy(
             finding ->
-                assertThat(finding.get("what").asText())
+                assertThat(finding.get("message").asText())
                     .contains("row-level security is not forced"));
 
     SHELL.sql("ALTER TABLE durable.work FORCE ROW LEVEL SECURITY");
@@ -166,7 +167,7 @@ class DoctorCommandTest {
     JSON.readTree(answer.out())
         .forEach(
             finding -> {
-              if (!finding.get("what").asText().matches("(fsync|full_page_writes) is off.*")) {
+              if (!finding.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {
                 findings.add(finding);
               }
             });

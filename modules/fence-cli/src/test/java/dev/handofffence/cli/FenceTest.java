@@ -64,17 +64,17 @@ class FenceTest {
   }
 
   @Test
-  void keyOfTwoTenants_isNotEnoughToDecide() {
+  void keyOfTwoScopes_isNotEnoughToDecide() {
     WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
     queue.scope("acme").enqueueAndCommit(CHARGE.request("order-9", "a note"));
     queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
-    assertThat(SHELL.fence("works", "cancel", "order-9", "--reason", "a mistake").exit())
+    assertThat(SHELL.fence("work", "cancel", "order-9", "--reason", "a mistake").exit())
         .isEqualTo(Exit.WRONG_USE);
-    for (String tenant : List.of("acme", "globex")) {
+    for (String scope : List.of("acme", "globex")) {
       assertThat(
               SHELL
-                  .fence("works", "cancel", "order-9", "--tenant", tenant, "--reason", "a mistake")
+                  .fence("work", "cancel", "order-9", "--scope", scope, "--reason", "a mistake")
                   .out())
           .contains("1 changed");
     }
@@ -84,22 +84,22 @@ class FenceTest {
   void lostAnswer_isFoundByItsKeyAndSettledWithEvidence() {
     run("order-4711", "lost");
 
-    assertThat(SHELL.fence("works", "list", "--state", "suspended").out())
+    assertThat(SHELL.fence("work", "list", "--state", "suspended").out())
         .contains("order-4711")
         .contains("manual_resolution");
-    assertThat(SHELL.fence("works", "retry", "order-4711", "--reason", "again"))
+    assertThat(SHELL.fence("work", "retry", "order-4711", "--reason", "again"))
         .satisfies(
             answer -> {
               assertThat(answer.exit()).isEqualTo(Exit.FOUND_SOMETHING);
               assertThat(answer.out()).contains("0 changed").contains("DUR117");
             });
 
-    assertThat(SHELL.fence("works", "show", "order-4711").out())
-        .containsPattern("fence works resolve [-0-9a-f]{36} --applied --reason");
+    assertThat(SHELL.fence("work", "show", "order-4711").out())
+        .containsPattern("fence work resolve [-0-9a-f]{36} --applied --reason");
 
     Shell.Answer resolved =
         SHELL.fence(
-            "works",
+            "work",
             "resolve",
             "order-4711",
             "--applied",
@@ -107,11 +107,11 @@ class FenceTest {
             "ch_17",
             "--reason",
             "seen in the dashboard",
-            "--by",
+            "--actor",
             "anna");
 
     assertThat(resolved.exit()).isEqualTo(Exit.DONE);
-    assertThat(SHELL.fence("works", "show", "order-4711").out())
+    assertThat(SHELL.fence("work", "show", "order-4711").out())
         .contains("SUCCEEDED")
         .contains("anna")
         .contains("seen in the dashboard");
@@ -122,7 +122,7 @@ class FenceTest {
     run("order-1", "refused");
     run("order-2", "refused");
     String[] retry = {
-      "works",
+      "work",
       "retry",
       "--code",
       "card_declined",
@@ -138,17 +138,17 @@ class FenceTest {
     assertThat(json(SHELL.fence(dryRun)).get("changed").asInt()).isEqualTo(2);
     assertThat(json(SHELL.fence(retry)).get("changed").asInt()).isEqualTo(2);
 
-    assertThat(SHELL.fence("works", "list", "--state", "failed").exit())
+    assertThat(SHELL.fence("work", "list", "--state", "failed").exit())
         .isEqualTo(Exit.NOTHING_MATCHES);
-    assertThat(SHELL.fence("works", "cancel", "order-1", "--reason", "tidy up").exit())
+    assertThat(SHELL.fence("work", "cancel", "order-1", "--reason", "tidy up").exit())
         .isEqualTo(Exit.DONE);
-    assertThat(SHELL.fence("works", "cancel", "order-2", "--reason", "tidy up").exit())
+    assertThat(SHELL.fence("work", "cancel", "order-2", "--reason", "tidy up").exit())
         .isEqualTo(Exit.DONE);
   }
 
   @Test
   void partOfAKey_isToldToBeTooLittle() {
-    Shell.Answer answer = SHELL.fence("works", "show", "4711");
+    Shell.Answer answer = SHELL.fence("work", "show", "4711");
 
     assertThat(answer.exit()).isEqualTo(Exit.NOTHING_MATCHES);
     assertThat(answer.err()).contains("Give the whole key");
@@ -156,7 +156,7 @@ class FenceTest {
 
   @Test
   void decisionAboutNothingInParticular_isAskedAbout() {
-    Shell.Answer answer = SHELL.fence("works", "cancel", "--reason", "a slip of the finger");
+    Shell.Answer answer = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
 
     assertThat(answer.exit()).isEqualTo(Exit.WRONG_USE);
     assertThat(answer.err()).contains("--all");
@@ -172,7 +172,7 @@ class FenceTest {
           .containsEntry("spring.datasource.username", shell.prefix + "_runtime")
           .containsKeys(
               "spring.datasource.url", "spring.datasource.password", "fence.operator.password");
-      assertThat(asViewer(first, "works", "list").exit()).isEqualTo(Exit.NOTHING_MATCHES);
+      assertThat(asViewer(first, "work", "list").exit()).isEqualTo(Exit.NOTHING_MATCHES);
       assertThat(asViewer(first, "epoch", "rotate", "--reason", "restored").err())
           .contains("Log in as " + shell.prefix + "_owner");
       assertThat(shell.init().out()).doesNotContain("password=");
@@ -191,7 +191,7 @@ class FenceTest {
   @Test
   void oneLogin_isEnoughToBeginWith() {
     try (Shell shell = new Shell()) {
-      assertThat(shell.fence("init", "--one-login").exit()).isEqualTo(Exit.DONE);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.DONE);
       assertThat(shell.fence("status").out())
           .contains("epoch")
           .contains("logins     one\n")
@@ -204,13 +204,13 @@ class FenceTest {
   void serverThatDoesNotAnswer_isToldApartFromWrongOptions() {
     assertThat(Shell.run(Map.of("PGHOST", "localhost", "PGPORT", "1"), "status").exit())
         .isEqualTo(Exit.STORE_UNUSABLE);
-    assertThat(Shell.run(Map.of(), "works", "list", "--state", "lost").exit())
+    assertThat(Shell.run(Map.of(), "work", "list", "--state", "lost").exit())
         .isEqualTo(Exit.WRONG_USE);
   }
 
   @Test
   void everyCommand_hasHelpAndCompletion() {
-    assertThat(Shell.run(Map.of(), "works", "resolve", "--help").out()).contains("--not-applied");
+    assertThat(Shell.run(Map.of(), "work", "resolve", "--help").out()).contains("--not-applied");
     assertThat(Shell.run(Map.of(), "completion").out()).contains("retention").contains("resolve");
     assertThat(Shell.run(Map.of()).out()).contains("doctor");
   }
@@ -229,7 +229,7 @@ class FenceTest {
           .migrate();
       String owner = shell.environment().getOrDefault("PGUSER", "");
 
-      assertThat(shell.fence("init", "--one-login").exit()).isEqualTo(Exit.DONE);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.DONE);
       assertThat(shell.fence("init", "--prefix", shell.prefix, "--application", owner).err())
           .contains("owns the schema");
       assertThat(shell.init().out()).contains("fence.operator.password=");

@@ -44,7 +44,7 @@ final class BulkActionPage {
         <button>See what would happen</button>
         </form>
         """,
-        desk.path("/works"),
+        desk.path("/work"),
         selection.hidden(),
         desk.token(about()),
         actions);
@@ -82,14 +82,14 @@ final class BulkActionPage {
                 <button class="strong">{}</button>
                 </form>
                 """,
-                desk.path("/works"),
+                desk.path("/work"),
                 selection.hidden(),
                 desk.token(about()),
                 action.value(),
                 desk.request().parameter("reason").orElse(""),
                 action.aboutMany());
     return desk.page(
-        "/works",
+        "/work",
         "What would happen",
         Html.of(
             """
@@ -106,7 +106,7 @@ final class BulkActionPage {
 
   private ConsoleResponse done(CommandResult decided) {
     return desk.page(
-        "/works",
+        "/work",
         "Done",
         Html.of(
             "{}{}{}",
@@ -117,7 +117,7 @@ final class BulkActionPage {
 
   private Html back() {
     return Html.of(
-        "<p><a href=\"{}?{}\">Back to the search</a></p>", desk.path("/works"), selection.query());
+        "<p><a href=\"{}?{}\">Back to the search</a></p>", desk.path("/work"), selection.query());
   }
 
   /** Says what stays as it is, and why. */

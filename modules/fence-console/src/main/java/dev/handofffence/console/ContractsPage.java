@@ -54,7 +54,7 @@ final class ContractsPage {
               ? Html.of("<span class=\"none\">0</span>")
               : Html.of(
                   "<a href=\"{}?{}\">{}</a>",
-                  desk.path("/works"),
+                  desk.path("/work"),
                   Selection.of(contract, state, "").query(),
                   Labels.count(number)));
     }

@@ -99,7 +99,7 @@ public final class FenceConsole {
     }
     return switch (path) {
       case "", "/" -> new NeedsAttentionPage(desk).show();
-      case "/works" -> new SearchPage(desk).show();
+      case "/work" -> new SearchPage(desk).show();
       case "/contracts" -> new ContractsPage(desk).show();
       case "/workers" -> new WorkersPage(desk).show();
       case "/store" -> new StorePage(desk).show();
@@ -121,7 +121,7 @@ public final class FenceConsole {
       return new WorkPage(desk).decide();
     }
     return switch (path) {
-      case "/works" -> new BulkActionPage(desk).decide();
+      case "/work" -> new BulkActionPage(desk).decide();
       case "/workers" -> new WorkersPage(desk).decide();
       case "/store" -> new StorePage(desk).release();
       default -> Messages.of(request, 404, "There is no such page.");

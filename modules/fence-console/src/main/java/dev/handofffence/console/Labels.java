@@ -107,7 +107,7 @@ final class Labels {
           "The provider's answer is missing, the application asks for it";
       case MANUAL_RESOLUTION -> "The provider's answer is missing, a person has to look";
       case CONTRACT_UNAVAILABLE -> "No worker could read the payload";
-      case SCOPE_DISABLED -> "The tenant was disabled";
+      case SCOPE_DISABLED -> "The scope was disabled";
       case EPOCH_CHANGED -> "Accepted before the epoch changed";
     };
   }
@@ -127,7 +127,7 @@ final class Labels {
           "Ten times in a row a worker could not read the payload. Deploy a version that can, then run"
               + " it.";
       case SCOPE_DISABLED ->
-          "Its tenant was disabled. Settle what is in doubt, and cancel the rest.";
+          "Its scope was disabled. Settle what is in doubt, and cancel the rest.";
       case EPOCH_CHANGED ->
           "It was accepted before the last change of the epoch. Release it on the page Store.";
     };
@@ -158,7 +158,7 @@ final class Labels {
       case "cancel" -> "Cancellation requested";
       case "resolve" -> "Settled by a person";
       case "reconcile" -> "Settled by asking the provider";
-      case "disable_scope" -> "Its tenant was disabled";
+      case "disable_scope" -> "Its scope was disabled";
       case "quarantined" -> "A late report that changed nothing";
       default -> event;
     };

@@ -10,8 +10,8 @@ final class Layout {
 
   private static final List<Place> PLACES =
       List.of(
-          new Place("/", "Needs you"),
-          new Place("/works", "Work"),
+          new Place("/", "Needs attention"),
+          new Place("/work", "Work"),
           new Place("/contracts", "Contracts"),
           new Place("/workers", "Workers"),
           new Place("/store", "Store"));
@@ -57,7 +57,7 @@ final class Layout {
         base,
         base,
         PLACES.stream().map(entry -> link(base, entry, place)).toList(),
-        request.path().equals("/works") && request.method().equals("GET")
+        request.path().equals("/work") && request.method().equals("GET")
             ? Html.NOTHING
             : search(base),
         request.user().name(),
@@ -69,7 +69,7 @@ final class Layout {
   private static Html search(String base) {
     return Html.of(
         """
-        <form class="find" method="get" action="{}/works" role="search">
+        <form class="find" method="get" action="{}/work" role="search">
         <input type="search" name="q" aria-label="Key or id" placeholder="order-4711" required>
         <button>Find</button></form>
         """,

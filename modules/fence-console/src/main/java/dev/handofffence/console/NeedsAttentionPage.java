@@ -36,7 +36,7 @@ final class NeedsAttentionPage {
         Html.of(
             "No effect happened. When the cause is gone, run"
                 + " <a href=\"{}?state=failed&amp;since=hour\">those of the last hour</a> again.",
-            desk.path("/works")),
+            desk.path("/work")),
         counts,
         count -> count.state() == WorkState.FAILED);
     add(
@@ -55,7 +55,7 @@ final class NeedsAttentionPage {
     if (parts.isEmpty()) {
       parts.add(Layout.notice("good", "Nothing needs you. All Work goes on by itself."));
     }
-    return desk.page("/", "Needs you", Html.of("{}", parts));
+    return desk.page("/", "Needs attention", Html.of("{}", parts));
   }
 
   private static boolean isLate(WorkCount count) {
@@ -89,7 +89,7 @@ final class NeedsAttentionPage {
         code.isEmpty() ? "no attempt yet" : Labels.why(code),
         Html.of(
             "<a href=\"{}?{}\">{}</a>",
-            desk.path("/works"),
+            desk.path("/work"),
             Selection.of(count.contract(), count.state(), code).query(),
             Labels.count(count.count(), "Work", "Works")),
         Labels.length(count.age()));

@@ -18,7 +18,7 @@ final class SearchPage {
   private static final String MORE = "more";
 
   private static final List<String> COLUMNS =
-      List.of("Key", "Tenant", "Contract", "State", "Why", "Attempt", "Changed");
+      List.of("Key", "Scope", "Contract", "State", "Why", "Attempt", "Changed");
 
   private final PageContext desk;
   private final Selection selection;
@@ -40,14 +40,14 @@ final class SearchPage {
       }
       return desk.page(
           400,
-          "/works",
+          "/work",
           "Work",
-          Html.of("{}{}", form(), Layout.notice("bad", "Nothing can have such a key or tenant.")));
+          Html.of("{}{}", form(), Layout.notice("bad", "Nothing can have such a key or scope.")));
     }
     if (found.size() == 1 && !selection.get(Selection.KEY).isEmpty()) {
       return ConsoleResponse.redirect(desk.path(WorkPage.PATH + found.get(0).workId()));
     }
-    return desk.page("/works", "Work", Html.of("{}{}", form(), results(found)));
+    return desk.page("/work", "Work", Html.of("{}{}", form(), results(found)));
   }
 
   private Html form() {
@@ -55,7 +55,7 @@ final class SearchPage {
         """
         <form class="search" method="get" action="{}" role="search">
         <label class="wide">Key or id<input type="search" name="q" value="{}" placeholder="order-4711"></label>
-        <label>Tenant<input name="tenant" value="{}"></label>
+        <label>Scope<input name="scope" value="{}"></label>
         <label>Contract<input name="contract" value="{}"></label>
         <label>State<select name="state">{}</select></label>
         <label>Code or reason<input name="code" value="{}"></label>
@@ -63,9 +63,9 @@ final class SearchPage {
         <button>Find</button>
         </form>
         """,
-        desk.path("/works"),
+        desk.path("/work"),
         selection.get(Selection.KEY),
-        selection.get(Selection.TENANT),
+        selection.get(Selection.SCOPE),
         selection.get(Selection.CONTRACT),
         options(Selection.STATE, "any", Arrays.stream(WorkState.values()).map(Labels::lower)),
         selection.get(Selection.CODE),
@@ -104,7 +104,7 @@ final class SearchPage {
     } else if (limit == MOST) {
       return Html.of("The last {} that match", MOST);
     }
-    String all = desk.path("/works") + "?" + selection.query() + "&" + MORE + "=1";
+    String all = desk.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
     return Html.of("The last {} that match (<a href=\"{}\">show up to {}</a>)", FIRST, all, MOST);
   }
 

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 record Selection(Map<String, String> fields) {
 
   static final String KEY = "q";
-  static final String TENANT = "tenant";
+  static final String SCOPE = "scope";
   static final String STATE = "state";
   static final String CONTRACT = "contract";
   static final String CODE = "code";
@@ -31,13 +31,13 @@ record Selection(Map<String, String> fields) {
   private static final Map<String, String> LABELS =
       Map.of(
           KEY, "Key or id",
-          TENANT, "Tenant",
+          SCOPE, "Scope",
           STATE, "State",
           CONTRACT, "Contract",
           CODE, "Code or reason",
           SINCE, "Changed");
 
-  private static final List<String> NAMES = List.of(KEY, TENANT, STATE, CONTRACT, CODE, SINCE);
+  private static final List<String> NAMES = List.of(KEY, SCOPE, STATE, CONTRACT, CODE, SINCE);
 
   private static Map<String, Duration> times() {
     Map<String, Duration> times = new LinkedHashMap<>();
@@ -107,7 +107,7 @@ record Selection(Map<String, String> fields) {
       String value = field.getValue();
       filter =
           switch (field.getKey()) {
-            case TENANT -> filter.withScope(value);
+            case SCOPE -> filter.withScope(value);
             case STATE -> filter.withState(state(value));
             case CONTRACT -> filter.withContract(value);
             case CODE -> filter.withCode(value);

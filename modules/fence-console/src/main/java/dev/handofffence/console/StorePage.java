@@ -90,7 +90,9 @@ final class StorePage {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
     CommandResult decided =
-        desk.operator().release(WorkFilter.all(), !restored.get().equals("no"), desk.decision());
+        restored.get().equals("no")
+            ? desk.operator().releaseAfterRotation(WorkFilter.all(), desk.decision())
+            : desk.operator().releaseAfterRestore(WorkFilter.all(), desk.decision());
     return show(
         Html.of(
             "{}{}",

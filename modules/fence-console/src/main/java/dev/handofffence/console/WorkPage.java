@@ -23,7 +23,7 @@ import java.util.UUID;
 /** One Work: what happened to it, what may be done now, and what follows from that. */
 final class WorkPage {
 
-  static final String PATH = "/works/";
+  static final String PATH = "/work/";
 
   private static final int MOST_BYTES_IN_HEX = 512;
 
@@ -78,7 +78,7 @@ final class WorkPage {
             choices(work),
             facts(work),
             content(work));
-    return desk.page(status, "/works", work.key(), content);
+    return desk.page(status, "/work", work.key(), content);
   }
 
   private static Html timeline(WorkDetails details) {
@@ -248,7 +248,7 @@ final class WorkPage {
   private static Html facts(WorkView work) {
     List<Html> facts = new ArrayList<>();
     add(facts, "Key", work.key());
-    add(facts, "Tenant", work.scope());
+    add(facts, "Scope", work.scope());
     add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
     add(facts, "Id, and the provider's key", work.workId());
     add(facts, "Attempts", Labels.attempts(work));

@@ -55,12 +55,12 @@ final class BusyShop {
   private static void run(
       ConsoleFixture scene,
       WorkContract<String, String> contract,
-      String tenant,
+      String scope,
       String key,
       WorkExit<String> exit) {
     scene
         .queue()
-        .scope(tenant)
+        .scope(scope)
         .enqueueAndCommit(contract.request(key, "{\"amount\":\"49.90\",\"currency\":\"EUR\"}"));
     scene.runDue(contract, exit);
   }

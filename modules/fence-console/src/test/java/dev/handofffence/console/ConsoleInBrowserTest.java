@@ -98,7 +98,7 @@ class ConsoleInBrowserTest {
     scene.inDoubt("order-5004");
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      page.navigate(scene.url("/works?q=order-5004"));
+      page.navigate(scene.url("/work?q=order-5004"));
       choice(page, "The effect happened").check();
       field(page, "Why").fill("The charge is in the dashboard");
       button(page, "Decide").click();
@@ -136,13 +136,13 @@ class ConsoleInBrowserTest {
   @ParameterizedTest
   @CsvSource({
     "workers, /workers",
-    "needs-you, /",
-    "work, /works",
-    "no-work, /works?state=canceled",
-    "suspended, /works?q=order-4711",
-    "failed, /works?q=order-4712",
-    "succeeded, /works?q=order-89",
-    "long-key, /works?q=" + BusyShop.LONG_KEY,
+    "needs-attention, /",
+    "work, /work",
+    "no-work, /work?state=canceled",
+    "suspended, /work?q=order-4711",
+    "failed, /work?q=order-4712",
+    "succeeded, /work?q=order-89",
+    "long-key, /work?q=" + BusyShop.LONG_KEY,
     "contracts, /contracts",
     "store, /store",
     "no-page, /other"
@@ -158,11 +158,11 @@ class ConsoleInBrowserTest {
     try (ConsoleFixture empty = new ConsoleFixture();
         BrowserContext context = open("vera", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      for (String name : List.of("needs-you", "contracts", "workers")) {
-        page.navigate(empty.url(name.equals("needs-you") ? "/" : "/" + name));
+      for (String name : List.of("needs-attention", "contracts", "workers")) {
+        page.navigate(empty.url(name.equals("needs-attention") ? "/" : "/" + name));
         PageChecks.at(page, "empty-" + name);
       }
-      page.navigate(scene.url("/works?q=order-4711"));
+      page.navigate(scene.url("/work?q=order-4711"));
       PageChecks.at(page, "viewer");
       page.navigate(scene.url("/workers"));
       PageChecks.at(page, "viewer-workers");
@@ -223,7 +223,7 @@ class ConsoleInBrowserTest {
             .setDeviceScaleFactor(2);
     try (BrowserContext context = open("anna", screen)) {
       Page page = context.newPage();
-      page.navigate(scene.url("/works?q=order-4711"));
+      page.navigate(scene.url("/work?q=order-4711"));
       choice(page, "The effect happened").check();
       field(page, "What the provider answered").fill("ch_3PqX");
       field(page, "Why").fill("The charge is in the provider's dashboard");

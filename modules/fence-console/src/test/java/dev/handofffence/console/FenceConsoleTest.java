@@ -28,16 +28,16 @@ class FenceConsoleTest {
     assertThat(SCENE.get("vera", "/").body())
         .contains("Waits for a decision")
         .contains("manual_resolution");
-    HttpResponse<String> found = SCENE.get("anna", "/works?q=order-4711");
-    assertThat(found.headers().firstValue("Location")).contains("/admin/fence/works/" + work);
-    HttpResponse<String> page = SCENE.get("anna", "/works/" + work);
+    HttpResponse<String> found = SCENE.get("anna", "/work?q=order-4711");
+    assertThat(found.headers().firstValue("Location")).contains("/admin/fence/work/" + work);
+    HttpResponse<String> page = SCENE.get("anna", "/work/" + work);
     assertThat(page.body()).contains("Only a person can find out what happened");
 
     HttpResponse<String> decided =
-        SCENE.post("anna", "/works/" + work, decision(page, "applied", "result", "ch_17"));
+        SCENE.post("anna", "/work/" + work, decision(page, "applied", "result", "ch_17"));
 
     assertThat(decided.statusCode()).isEqualTo(303);
-    assertThat(SCENE.get("vera", "/works/" + work).body())
+    assertThat(SCENE.get("vera", "/work/" + work).body())
         .contains("The effect happened")
         .contains("anna: ")
         .contains("seen in the dashboard");
@@ -46,12 +46,12 @@ class FenceConsoleTest {
   @Test
   void doubleClick_decidesOnce() {
     UUID work = SCENE.failed("order-double");
-    Map<String, String> form = decision(SCENE.get("anna", "/works/" + work), "run_now");
+    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
 
-    assertThat(SCENE.post("anna", "/works/" + work, form).statusCode()).isEqualTo(303);
-    assertThat(SCENE.post("anna", "/works/" + work, form).statusCode()).isEqualTo(303);
+    assertThat(SCENE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
+    assertThat(SCENE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
 
-    assertThat(count(SCENE.get("anna", "/works/" + work).body(), "Run again by decision"))
+    assertThat(count(SCENE.get("anna", "/work/" + work).body(), "Run again by decision"))
         .isEqualTo(1);
     cancel(work);
   }
@@ -59,13 +59,13 @@ class FenceConsoleTest {
   @Test
   void formThatIsReplayedLater_changesNothing() {
     UUID work = SCENE.failed("order-replay");
-    Map<String, String> used = decision(SCENE.get("anna", "/works/" + work), "run_now");
-    SCENE.post("anna", "/works/" + work, used);
+    Map<String, String> used = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    SCENE.post("anna", "/work/" + work, used);
     cancel(work);
 
-    SCENE.post("anna", "/works/" + work, used);
+    SCENE.post("anna", "/work/" + work, used);
 
-    assertThat(SCENE.get("anna", "/works/" + work).body())
+    assertThat(SCENE.get("anna", "/work/" + work).body())
         .contains(">canceled<")
         .containsOnlyOnce("Run again by decision");
   }
@@ -73,10 +73,10 @@ class FenceConsoleTest {
   @Test
   void stalePage_isToldSoAndShowsHowItIsNow() {
     UUID work = SCENE.failed("order-stale");
-    Map<String, String> stale = decision(SCENE.get("anna", "/works/" + work), "run_now");
-    SCENE.post("anna", "/works/" + work, decision(SCENE.get("anna", "/works/" + work), "run_now"));
+    Map<String, String> stale = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    SCENE.post("anna", "/work/" + work, decision(SCENE.get("anna", "/work/" + work), "run_now"));
 
-    HttpResponse<String> answer = SCENE.post("anna", "/works/" + work, stale);
+    HttpResponse<String> answer = SCENE.post("anna", "/work/" + work, stale);
 
     assertThat(answer.statusCode()).isEqualTo(409);
     assertThat(answer.body()).contains("has changed since you opened the page").contains(">ready<");
@@ -86,20 +86,18 @@ class FenceConsoleTest {
   @Test
   void forgedForm_isRefused() {
     UUID work = SCENE.failed("order-forged");
-    Map<String, String> form = decision(SCENE.get("anna", "/works/" + work), "run_now");
+    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
 
     for (String field : List.of("token", "revision", "decision", "issued")) {
       Map<String, String> forged = new java.util.HashMap<>(form);
       forged.put(field, "1");
-      assertThat(SCENE.post("anna", "/works/" + work, forged).statusCode())
-          .as(field)
-          .isEqualTo(403);
+      assertThat(SCENE.post("anna", "/work/" + work, forged).statusCode()).as(field).isEqualTo(403);
     }
-    assertThat(SCENE.post("olga", "/works/" + work, form).statusCode())
+    assertThat(SCENE.post("olga", "/work/" + work, form).statusCode())
         .as("of another person")
         .isEqualTo(403);
-    assertThat(SCENE.post("anna", "/works/" + UUID.randomUUID(), form).statusCode()).isEqualTo(403);
-    assertThat(SCENE.get("anna", "/works/" + work).body()).contains(">failed<");
+    assertThat(SCENE.post("anna", "/work/" + UUID.randomUUID(), form).statusCode()).isEqualTo(403);
+    assertThat(SCENE.get("anna", "/work/" + work).body()).contains(">failed<");
   }
 
   @ParameterizedTest
@@ -112,32 +110,32 @@ class FenceConsoleTest {
       })
   void formOfAnotherSite_isRefused(String header) {
     UUID work = SCENE.failed("order-" + header.replaceAll("[^A-Za-z]", ""));
-    Map<String, String> form = decision(SCENE.get("anna", "/works/" + work), "run_now");
+    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
 
-    assertThat(SCENE.post("anna", "/works/" + work, form, header.split("=", 2)).statusCode())
+    assertThat(SCENE.post("anna", "/work/" + work, form, header.split("=", 2)).statusCode())
         .isEqualTo(403);
   }
 
   @Test
   void viewerWhoPosts_isRefusedByConsoleAndDatabase() {
     UUID work = SCENE.failed("order-viewer");
-    assertThat(SCENE.get("vera", "/works/" + work).body())
+    assertThat(SCENE.get("vera", "/work/" + work).body())
         .contains("You may look, and not decide")
         .doesNotContain("<form class=\"decide\"");
-    Map<String, String> form = decision(SCENE.get("anna", "/works/" + work), "run_now");
-    assertThat(SCENE.post("vera", "/works/" + work, form).statusCode()).isEqualTo(403);
+    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    assertThat(SCENE.post("vera", "/work/" + work, form).statusCode()).isEqualTo(403);
 
     try (ConsoleServer careless = SCENE.serveWithoutRights()) {
-      HttpResponse<String> page = SCENE.post(careless, "anna", "/works/" + work, Map.of());
+      HttpResponse<String> page = SCENE.post(careless, "anna", "/work/" + work, Map.of());
       assertThat(page.statusCode()).as("its forms are its own").isEqualTo(403);
-      Map<String, String> own = decision(SCENE.get(careless, "anna", "/works/" + work), "run_now");
+      Map<String, String> own = decision(SCENE.get(careless, "anna", "/work/" + work), "run_now");
 
-      HttpResponse<String> answer = SCENE.post(careless, "anna", "/works/" + work, own);
+      HttpResponse<String> answer = SCENE.post(careless, "anna", "/work/" + work, own);
 
       assertThat(answer.statusCode()).isEqualTo(403);
       assertThat(answer.body()).contains("login of the database may not do that");
     }
-    assertThat(SCENE.get("anna", "/works/" + work).body()).contains(">failed<");
+    assertThat(SCENE.get("anna", "/work/" + work).body()).contains(">failed<");
   }
 
   @Test
@@ -148,7 +146,7 @@ class FenceConsoleTest {
             "<script>alert(1)</script>\"'&",
             WorkExit.failedWithoutEffect("refused"));
 
-    HttpResponse<String> page = SCENE.get("olga", "/works/" + work);
+    HttpResponse<String> page = SCENE.get("olga", "/work/" + work);
 
     assertThat(page.body())
         .contains("&lt;script&gt;alert(1)&lt;/script&gt;&quot;&#39;&amp;")
@@ -156,22 +154,22 @@ class FenceConsoleTest {
     assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
         .contains("default-src 'none'")
         .doesNotContain("unsafe");
-    assertThat(SCENE.get("anna", "/works/" + work).body())
+    assertThat(SCENE.get("anna", "/work/" + work).body())
         .as("may not read payloads")
         .doesNotContain("alert(1)");
-    assertThat(SCENE.get("anna", "/works?tenant=%22%3E%3Cscript%3E").body())
+    assertThat(SCENE.get("anna", "/work?scope=%22%3E%3Cscript%3E").body())
         .doesNotContain("<script");
   }
 
   @Test
   void markupInAReason_isText() {
     UUID work = SCENE.failed("order-reason");
-    Map<String, String> form = decision(SCENE.get("anna", "/works/" + work), "run_now");
+    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
     form.put("reason", "<img src=x onerror=alert(1)>");
 
-    SCENE.post("anna", "/works/" + work, form);
+    SCENE.post("anna", "/work/" + work, form);
 
-    assertThat(SCENE.get("vera", "/works/" + work).body())
+    assertThat(SCENE.get("vera", "/work/" + work).body())
         .contains("&lt;img src=x onerror=alert(1)&gt;")
         .doesNotContain("<img src=x");
     cancel(work);
@@ -181,46 +179,46 @@ class FenceConsoleTest {
   void allThatMatch_areDecidedAboutAfterALook() {
     SCENE.failed("order-many-1");
     SCENE.failed("order-many-2");
-    String search = "/works?state=failed&code=card_declined&contract=charge-card";
+    String search = "/work?state=failed&code=card_declined&contract=charge-card";
     Map<String, String> form = decision(SCENE.get("anna", search), "run_now");
-    HttpResponse<String> preview = SCENE.post("anna", "/works", form);
+    HttpResponse<String> preview = SCENE.post("anna", "/work", form);
     assertThat(preview.body()).contains("would change");
-    assertThat(SCENE.get("anna", "/works?q=order-many-1&state=failed").statusCode()).isEqualTo(303);
+    assertThat(SCENE.get("anna", "/work?q=order-many-1&state=failed").statusCode()).isEqualTo(303);
 
     Map<String, String> confirmed = ConsoleFixture.form(preview);
-    assertThat(SCENE.post("anna", "/works", confirmed).body()).contains("changed");
+    assertThat(SCENE.post("anna", "/work", confirmed).body()).contains("changed");
 
     assertThat(SCENE.get("anna", search).body()).contains("No Work matches");
     Map<String, String> wider = new java.util.HashMap<>(confirmed);
     wider.remove("code");
-    assertThat(SCENE.post("anna", "/works", wider).statusCode()).isEqualTo(403);
+    assertThat(SCENE.post("anna", "/work", wider).statusCode()).isEqualTo(403);
     SCENE.post(
         "anna",
-        "/works",
+        "/work",
         ConsoleFixture.form(
             SCENE.post(
-                "anna", "/works", decision(SCENE.get("anna", "/works?state=ready"), "cancel"))));
+                "anna", "/work", decision(SCENE.get("anna", "/work?state=ready"), "cancel"))));
   }
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"/", "/works", "/contracts", "/workers", "/store", "/console.css", "/icon.svg"})
+      strings = {"/", "/work", "/contracts", "/workers", "/store", "/console.css", "/icon.svg"})
   void everyPage_isServedBelowItsBasePathAndToKnownPeopleOnly(String path) {
     assertThat(SCENE.get("vera", path).statusCode()).isEqualTo(200);
-    assertThat(SCENE.get("vera", path).body()).doesNotContain("href=\"/works");
+    assertThat(SCENE.get("vera", path).body()).doesNotContain("href=\"/work");
     assertThat(SCENE.get("nobody", path).statusCode()).isEqualTo(403);
   }
 
   @Test
   void unknownPagesAndWork_areNotFound() {
     assertThat(SCENE.get("vera", "/other").statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/works/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/works/x").statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/works?q=no%20key").statusCode()).isEqualTo(400);
+    assertThat(SCENE.get("vera", "/work/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
+    assertThat(SCENE.get("vera", "/work/x").statusCode()).isEqualTo(404);
+    assertThat(SCENE.get("vera", "/work?q=no%20key").statusCode()).isEqualTo(400);
   }
 
   private static void cancel(UUID work) {
-    SCENE.post("anna", "/works/" + work, decision(SCENE.get("anna", "/works/" + work), "cancel"));
+    SCENE.post("anna", "/work/" + work, decision(SCENE.get("anna", "/work/" + work), "cancel"));
   }
 
   private static Map<String, String> decision(

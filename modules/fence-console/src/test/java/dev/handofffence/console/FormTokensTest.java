@@ -25,7 +25,7 @@ class FormTokensTest {
         .results()
         .forEach(field -> form.put(field.group(1), field.group(2)));
     ConsoleRequest request =
-        new ConsoleRequest("POST", "", "/works/1", Map.of(), form, Map.of(), anna);
+        new ConsoleRequest("POST", "", "/work/1", Map.of(), form, Map.of(), anna);
 
     now = now.plus(Duration.ofHours(11));
     assertThat(tokens.isOurs(request, "work 1")).isTrue();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class KilledDecisionTest {
 
   private static final int WORKS = 10_000;
-  private static final String SEARCH = "/works?state=suspended&code=contract_unavailable";
+  private static final String SEARCH = "/work?state=suspended&code=contract_unavailable";
 
   private final ConsoleFixture scene = new ConsoleFixture();
 
@@ -41,7 +41,7 @@ class KilledDecisionTest {
                   + WORKS / 2
                   + " LIMIT 1 FOR UPDATE");
       CompletableFuture<?> request =
-          CompletableFuture.runAsync(() -> scene.post(first.port(), "anna", "/works", form));
+          CompletableFuture.runAsync(() -> scene.post(first.port(), "anna", "/work", form));
       scene.awaitLockedSession();
 
       first.kill();
@@ -52,7 +52,7 @@ class KilledDecisionTest {
     }
 
     try (ConsoleProcess second = ConsoleProcess.start(scene.operatorUrl())) {
-      assertThat(scene.post(second.port(), "anna", "/works", form).body())
+      assertThat(scene.post(second.port(), "anna", "/work", form).body())
           .contains("10,000 Works changed")
           .doesNotContain("What stays as it is");
     }
@@ -72,7 +72,7 @@ class KilledDecisionTest {
     Map<String, String> choice = ConsoleFixture.form(scene.get(console.port(), "anna", SEARCH));
     choice.put("action", "run_now");
     choice.put("reason", "the new version can read them");
-    HttpResponse<String> preview = scene.post(console.port(), "anna", "/works", choice);
+    HttpResponse<String> preview = scene.post(console.port(), "anna", "/work", choice);
     assertThat(preview.body()).contains("10,000 Works would change");
     return ConsoleFixture.form(preview);
   }

@@ -46,14 +46,14 @@ class LargeStoreTest {
     for (String page :
         List.of(
             "/",
-            "/works",
-            "/works?q=order-in-doubt",
-            "/works?q=finished-50000",
-            "/works?state=suspended",
-            "/works?state=failed&since=hour",
-            "/works?state=succeeded",
-            "/works?contract=charge-card&since=week",
-            "/works/" + work,
+            "/work",
+            "/work?q=order-in-doubt",
+            "/work?q=finished-50000",
+            "/work?state=suspended",
+            "/work?state=failed&since=hour",
+            "/work?state=succeeded",
+            "/work?contract=charge-card&since=week",
+            "/work/" + work,
             "/contracts",
             "/workers",
             "/store")) {

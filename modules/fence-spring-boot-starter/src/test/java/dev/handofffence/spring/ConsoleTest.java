@@ -115,15 +115,15 @@ class ConsoleTest {
   @Test
   void decision_passesTheFilterOfSpringSecurityAndIsRecordedWithTheName() {
     UUID work = accept("order-1");
-    HttpResponse<String> page = get("anna", "/works/" + work);
+    HttpResponse<String> page = get("anna", "/work/" + work);
     assertThat(page.body()).contains("href=\"" + BASE + "/console.css\"");
     Map<String, String> form = form(page);
 
-    assertThat(post("anna", "/works/" + work, form).statusCode()).isEqualTo(303);
+    assertThat(post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
 
-    assertThat(get("vera", "/works/" + work).body()).contains("anna: ordered by mistake");
+    assertThat(get("vera", "/work/" + work).body()).contains("anna: ordered by mistake");
     form.remove("_csrf");
-    assertThat(post("anna", "/works/" + work, form).statusCode())
+    assertThat(post("anna", "/work/" + work, form).statusCode())
         .as("the filter is at work")
         .isEqualTo(403);
   }
@@ -152,11 +152,11 @@ class ConsoleTest {
 
   @Test
   void othersAreRefused_withTheSentenceThatHelps() {
-    HttpResponse<String> customer = get("carl", "/works");
+    HttpResponse<String> customer = get("carl", "/work");
     assertThat(customer.statusCode()).isEqualTo(403);
     assertThat(customer.body()).startsWith("carl may not").contains("fence.console.roles");
 
-    HttpResponse<String> unknown = get(NOBODY, "/works");
+    HttpResponse<String> unknown = get(NOBODY, "/work");
     assertThat(unknown.statusCode()).isEqualTo(403);
     assertThat(unknown.body()).contains("Nobody is logged in");
   }

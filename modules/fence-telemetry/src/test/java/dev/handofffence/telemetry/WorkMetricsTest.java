@@ -1,4 +1,5 @@
 package dev.handofffence.telemetry;
+import dev.handofffence.operator.WorkCount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -90,11 +91,11 @@ class WorkMetricsTest {
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.show(
           List.of(
-              new Counted(WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
-              new Counted(WorkState.READY, Optional.of("provider_503"), 2, Duration.ofSeconds(5)),
-              new Counted(
+              new WorkCount("charge-card", WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
+              new WorkCount("charge-card", WorkState.READY, Optional.of("provider_503"), 2, Duration.ofSeconds(5)),
+              new WorkCount("charge-card", 
                   WorkState.SUSPENDED, Optional.of("ambiguous_outcome"), 1, Duration.ofDays(1)),
-              new Counted(WorkState.FAILED, Optional.of("declined"), 7, Duration.ofDays(2))));
+              new WorkCount("charge-card", WorkState.FAILED, Optional.of("declined"), 7, Duration.ofDays(2))));
     }
   }
 

@@ -1,0 +1,48 @@
+package dev.handofffence.internal.operator;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The implementation of {@link WorkView}. */
+record WorkSnapshot(
+    UUID workId,
+    String scope,
+    String key,
+    String contractName,
+    int contractVersion,
+    ProviderSafety providerSafety,
+    String resultFormat,
+    WorkState state,
+    Optional<SuspendReason> suspendReason,
+    Optional<String> code,
+    long revision,
+    int attempt,
+    int maxAttempts,
+    boolean ambiguous,
+    Instant enqueuedAt,
+    Instant changedAt,
+    Optional<Instant> dueAt,
+    Optional<Instant> leaseExpiresAt,
+    Optional<Instant> deadline,
+    Optional<Instant> cancelRequestedAt)
+    implements WorkView {
+
+  /** Returns a text without scope and key, which may name a customer. */
+  @Override
+  public String toString() {
+    return "WorkView["
+        + workId
+        + " "
+        + contractName
+        + " "
+        + state
+        + suspendReason.map(reason -> " " + reason).orElse("")
+        + code.map(text -> " " + text).orElse("")
+        + "]";
+  }
+}
