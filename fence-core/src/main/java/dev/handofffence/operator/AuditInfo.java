@@ -1,10 +1,8 @@
 package dev.handofffence.operator;
-import dev.handofffence.internal.validation.Arguments;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.internal.store.Identifiers;
-import java.util.Objects;
+import dev.handofffence.internal.validation.Arguments;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +84,6 @@ public final class AuditInfo {
     return Optional.ofNullable(commandId);
   }
 
-  
   /** Omits all values, which may contain personal data. */
   @Override
   public String toString() {

@@ -1,9 +1,6 @@
 package dev.handofffence.internal.operator;
-import dev.handofffence.internal.validation.Arguments;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
@@ -15,6 +12,7 @@ import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeView;

@@ -1,10 +1,10 @@
 package dev.handofffence.telemetry;
-import dev.handofffence.operator.WorkCount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -91,11 +91,26 @@ class WorkMetricsTest {
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.show(
           List.of(
-              new WorkCount("charge-card", WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
-              new WorkCount("charge-card", WorkState.READY, Optional.of("provider_503"), 2, Duration.ofSeconds(5)),
-              new WorkCount("charge-card", 
-                  WorkState.SUSPENDED, Optional.of("ambiguous_outcome"), 1, Duration.ofDays(1)),
-              new WorkCount("charge-card", WorkState.FAILED, Optional.of("declined"), 7, Duration.ofDays(2))));
+              new WorkCount(
+                  "charge-card", WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
+              new WorkCount(
+                  "charge-card",
+                  WorkState.READY,
+                  Optional.of("provider_503"),
+                  2,
+                  Duration.ofSeconds(5)),
+              new WorkCount(
+                  "charge-card",
+                  WorkState.SUSPENDED,
+                  Optional.of("ambiguous_outcome"),
+                  1,
+                  Duration.ofDays(1)),
+              new WorkCount(
+                  "charge-card",
+                  WorkState.FAILED,
+                  Optional.of("declined"),
+                  7,
+                  Duration.ofDays(2))));
     }
   }
 
