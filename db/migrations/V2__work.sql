@@ -84,7 +84,6 @@ CREATE INDEX contract_of_name ON durable.contract (name, version);
 CREATE TABLE durable.worker
 (
     worker_id          uuid        NOT NULL,
-    incarnation        uuid        NOT NULL,
     display_name       text        NOT NULL,
     epoch              uuid        NOT NULL,
     started_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),

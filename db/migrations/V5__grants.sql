@@ -18,7 +18,7 @@ FROM (VALUES
           ('runtime', 'DELETE', NULL, 'dispatch completion_event'),
           ('runtime', 'UPDATE', 'due_at attempts code', 'completion_event'),
           ('runtime', 'UPDATE', 'state settled_at code result', 'permit'),
-          ('runtime', 'UPDATE', 'incarnation display_name epoch started_at heartbeat_at idle_until drain_requested_at '
+          ('runtime', 'UPDATE', 'heartbeat_at idle_until drain_requested_at '
               'stopped_at', 'worker'),
           ('runtime', 'EXECUTE', NULL, 'epoch_lock_key scope_key read_scope'),
           -- Reads everything, changes Work and scopes, records commands.

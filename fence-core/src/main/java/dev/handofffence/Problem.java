@@ -218,12 +218,6 @@ public enum Problem {
       "The activator is stale.",
       "No pass has ended for longer than the health bound.",
       "Check the worker host and its database connections."),
-  /** Two workers run with one identity. */
-  WORKER_IDENTITY_CONFLICT(
-      "DUR405",
-      "The worker identity is in use.",
-      "Another live worker has registered the same id.",
-      "Give every worker its own id."),
   /** A lock was not free in time, a statement was cancelled, or the server ended a deadlock. */
   STORE_BUSY(
       "DUR406",

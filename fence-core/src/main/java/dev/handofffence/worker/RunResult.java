@@ -3,15 +3,36 @@ package dev.handofffence.worker;
 import dev.handofffence.Problem;
 import java.util.Optional;
 
-/** Result of one pass. */
+/**
+ * The result of {@link Worker.Builder#runOnce}. The outcome counts include expired leases that the
+ * run recovered, and exclude decisions made by reconcilers.
+ */
 public interface RunResult {
 
-  /** Returns the number of executors that were called. */
+  /** {@return the number of claims, including those released before the executor was called} */
+  int claimed();
+
+  /** {@return the number of executor calls} */
   int attempts();
 
-  /** Returns the number of Works that succeeded, failed or were canceled. */
+  /** {@return the number of jobs that succeeded, failed or were canceled} */
   int finished();
 
-  /** Returns why the pass ended early; empty when it did not. */
+  /** {@return the number of jobs that succeeded} */
+  int succeeded();
+
+  /** {@return the number of times a job was scheduled for another attempt} */
+  int retried();
+
+  /** {@return the number of jobs that were suspended} */
+  int suspended();
+
+  /** {@return the number of reconciler calls} */
+  int reconcilerCalls();
+
+  /** {@return the number of ambiguous outcomes that reconcilers resolved} */
+  int reconciled();
+
+  /** {@return the problem that stopped the run early, if any} */
   Optional<Problem> stoppedBy();
 }

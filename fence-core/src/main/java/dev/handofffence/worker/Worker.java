@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import dev.handofffence.CancellationToken;
+import dev.handofffence.FenceException;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -8,86 +10,195 @@ import java.util.concurrent.Executor;
 import javax.sql.DataSource;
 
 /**
- * Runs Work in this process until it is closed. Thread-safe.
+ * Claims and runs jobs on background threads until it is closed. Thread-safe.
  *
- * <p>It keeps four connections of the queue's data source and one of the dispatcher's as long as it
- * lives. Each executor needs one more for its handoff.
+ * <pre>{@code
+ * try (Worker worker = Worker.builder(queue).register(new ChargeCard()).start()) {
+ *   shutdown.await();
+ * }
+ * }</pre>
+ *
+ * <p>A worker holds four connections from the queue's data source and one from the dispatcher's.
+ * Each running executor needs one more during its handoff. The worker's threads are daemon threads
+ * and do not keep the JVM alive.
  */
 public interface Worker extends AutoCloseable {
 
-  /** Begins the set-up of a worker for the Work of a queue. */
+  /**
+   * Creates a builder with the default settings.
+   *
+   * @param queue the queue whose jobs the worker runs, in all scopes
+   * @return a new builder
+   */
   static Builder builder(WorkQueue queue) {
     return new WorkerBuilder(queue);
   }
 
-  /** Returns how the worker is, for a readiness check: it needs no database. */
+  /** {@return a snapshot of this worker's health} Does not access the database. */
   WorkerHealth health();
 
   /**
-   * Takes no more Work and waits for the attempts that run.
+   * Permanently stops claiming jobs and waits for running attempts, without canceling them. An
+   * interrupt does not end the wait; the interrupt flag is preserved.
    *
-   * @return whether all of them have ended in time
+   * @param timeout the maximum time to wait
+   * @return true if all attempts finished and the worker has stopped
    */
-  boolean drain(Duration patience);
+  boolean drain(Duration timeout);
 
-  /** Drains, then fires the tokens of what still runs; bounded even while the database is away. */
+  /**
+   * Drains for up to {@link Builder#drainTimeout}, then cancels the tokens of the remaining
+   * attempts and waits for up to {@link Builder#stopTimeout} plus two seconds. These limits also
+   * hold during a database outage. Attempts that are still running are left to lease recovery.
+   * Idempotent.
+   */
   @Override
   void close();
 
-  /** Collects the settings of a worker. Not thread-safe. */
+  /** Configures a worker. Not thread-safe, but {@code runOnce} may be called concurrently. */
   interface Builder {
 
     /**
-     * Registers executors: the worker runs the Work of their contracts, and no other.
+     * Registers executors. The worker claims only jobs of their contracts.
      *
-     * @throws dev.handofffence.FenceException DUR100 when a contract has an executor already, or
-     *     tells its end to an executor that is no {@link dev.handofffence.WorkCompletionHandler}
+     * @param executors one executor per contract name
+     * @return this builder
+     * @throws FenceException DUR100 if a contract already has an executor, or if it uses {@code
+     *     notifyOnCompletion()} and its executor does not implement {@link
+     *     dev.handofffence.WorkCompletionHandler}
      */
     Builder register(WorkExecutor<?, ?>... executors);
 
     /**
-     * Sets how many attempts may run at once, 1 to 1,000. By default four for each processor, or as
-     * many as the pool of the queue has connections for.
+     * Sets the maximum number of concurrent attempts. Default: four per processor, reduced to fit
+     * the connection pool.
+     *
+     * @param concurrency 1 to 1,000
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
      */
-    Builder concurrency(int attempts);
-
-    /** Sets the threads of the attempts; by default virtual ones where the JDK has them. */
-    Builder threadPool(Executor threads);
+    Builder concurrency(int concurrency);
 
     /**
-     * Sets the login that looks for Work in all scopes, in a hardened set-up; the queue's by
-     * default.
+     * Sets the thread pool for executors and reconcilers. Default: virtual threads if the JDK
+     * supports them, otherwise a cached pool.
+     *
+     * @param threadPool the pool; the worker never shuts it down
+     * @return this builder
      */
-    Builder dispatcher(DataSource login);
+    Builder threadPool(Executor threadPool);
 
-    /** Sets the name that operators see; the process id by default. */
+    /**
+     * Sets the data source used to poll for jobs across scopes. Default: the queue's data source.
+     *
+     * @param dispatcher a data source that connects as the dispatcher role
+     * @return this builder
+     */
+    Builder dispatcher(DataSource dispatcher);
+
+    /**
+     * Sets the name shown to operators. Default: "process" followed by the process id.
+     *
+     * @param name 1 to 200 characters; need not be unique
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
     Builder name(String name);
 
-    /** Sets the pauses while there is no Work; 20 ms to 2 s by default. */
-    Builder pollInterval(Duration shortest, Duration longest);
+    /**
+     * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds.
+     *
+     * @param min the initial interval: 1 ms to 1 hour
+     * @param max the maximum interval: {@code min} to 1 hour
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
+    Builder pollInterval(Duration min, Duration max);
 
     /**
-     * Sets whether notifications of new Work cut pauses short; true by default. They need sessions:
-     * say false behind a pooler in transaction mode.
+     * Sets whether LISTEN/NOTIFY wakes an idle worker when a job is enqueued. Default: true.
+     *
+     * @param enabled pass false behind a connection pooler in transaction mode
+     * @return this builder
      */
-    Builder useNotifications(boolean value);
+    Builder useNotifications(boolean enabled);
 
-    /** Sets how long {@link Worker#close} lets attempts end by themselves; 30 s by default. */
+    /**
+     * Sets how often the worker records a heartbeat and checks for an operator's drain request.
+     * Does not affect lease renewal. Default: 5 seconds.
+     *
+     * @param interval 100 ms to 5 minutes
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
+    Builder heartbeatInterval(Duration interval);
+
+    /**
+     * Sets how long the worker can make no progress before it is {@link
+     * WorkerHealth.State#STALLED}. A completion callback that runs this long is interrupted.
+     * Default: 60 seconds.
+     *
+     * @param threshold 100 ms to 1 day
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
+    Builder stallThreshold(Duration threshold);
+
+    /**
+     * Sets how long {@link Worker#close} waits before it cancels running attempts. Default: 30
+     * seconds.
+     *
+     * @param timeout zero to 1 day
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
     Builder drainTimeout(Duration timeout);
 
-    /** Sets how long attempts then have after their tokens were fired; 10 s by default. */
+    /**
+     * Sets how long {@link Worker#close} waits after it has canceled running attempts. Default: 10
+     * seconds.
+     *
+     * @param timeout zero to 1 day
+     * @return this builder
+     * @throws FenceException DUR100 if a value is out of range
+     */
     Builder stopTimeout(Duration timeout);
 
-    /** Starts the worker. It connects by itself, also when the database comes up later. */
+    /**
+     * Starts a new worker with a random id. It connects in the background and reconnects after
+     * outages.
+     *
+     * @return the running worker
+     * @throws FenceException DUR100 if no executor is registered or the connection pool is too
+     *     small to run any job
+     */
     Worker start();
 
     /**
-     * Runs what is due on this thread and returns, for processes that something else activates. It
-     * also asks reconcilers and tells of ends.
+     * Runs due jobs, then reconcilers, then completion callbacks, and blocks until they finish. Use
+     * it in cron jobs, serverless functions and tests.
      *
-     * @param maxWorks 1 to 10,000
-     * @param maxTime no attempt begins later than this
+     * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
+     * @param maxTime how long each of the three phases keeps starting calls: positive, at most 366
+     *     days. Calls in progress are awaited, so the run can take longer
+     * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
+     * @throws FenceException DUR100 if a value is out of range or no executor is registered
      */
-    RunResult runOnce(int maxWorks, Duration maxTime);
+    default RunResult runOnce(int maxJobs, Duration maxTime) {
+      return runOnce(maxJobs, maxTime, CancellationToken.none());
+    }
+
+    /**
+     * Runs due jobs like {@link #runOnce(int, Duration)}, and can be stopped early.
+     *
+     * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
+     * @param maxTime how long each of the three phases keeps starting calls: positive, at most 366
+     *     days. Calls in progress are awaited, so the run can take longer
+     * @param cancellation stops claiming and cancels the tokens of running executors and
+     *     reconcilers
+     * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
+     * @throws FenceException DUR100 if a value is out of range or no executor is registered
+     */
+    RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation);
   }
 }

@@ -16,13 +16,12 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.queue.Request;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.testing.history.Observations;
 import dev.handofffence.testing.history.Violation;
+import dev.handofffence.worker.RunResult;
+import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,7 +39,7 @@ final class CrashFixture implements AutoCloseable {
   final Store store = new Store();
   final Provider provider;
   final Observations book = new Observations();
-  private final WorkerBuilder rescuer;
+  private final Worker.Builder rescuer;
   private final Map<ProviderSafety, Request> requests = new EnumMap<>(ProviderSafety.class);
   private final List<HeldWorker> held = new ArrayList<>();
   private final Map<ProviderSafety, UUID> works = new EnumMap<>(ProviderSafety.class);
@@ -78,7 +77,7 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Returns a worker with the contracts of all safeties. */
-  static WorkerBuilder worker(
+  static Worker.Builder worker(
       DataSource worker,
       DataSource dispatcher,
       StoreIdentity store,
@@ -86,9 +85,8 @@ final class CrashFixture implements AutoCloseable {
       Stops stops) {
     WorkQueue queue =
         WorkQueue.builder(worker).storeId(store.storeId()).epoch(store.epoch()).build();
-    return new WorkerBuilder(queue)
+    return Worker.builder(queue)
         .dispatcher(dispatcher)
-        .workerId(provider.worker())
         .concurrency(8)
         .register(
             Arrays.stream(ProviderSafety.values())
@@ -99,12 +97,12 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Returns another worker, in this process. */
-  WorkerBuilder worker(Stops stops) {
+  Worker.Builder worker(Stops stops) {
     return worker(
         store.database.runtime(),
         store.database.dispatcher(),
         store.identity(),
-        new ProviderLine(provider.port(), UUID.randomUUID()),
+        new ProviderLine(provider.port()),
         stops);
   }
 
@@ -136,7 +134,7 @@ final class CrashFixture implements AutoCloseable {
   void settleLeases() {
     store
         .worker(Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
   }
 
   void cancel(ProviderSafety safety) {
@@ -144,8 +142,8 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Runs one pass of another worker. */
-  RunCounts rescue() {
-    return rescuer.run(RunLimits.of(100));
+  RunResult rescue() {
+    return rescuer.runOnce(100, Duration.ofMinutes(5));
   }
 
   /** An operator says that nothing was sent, and wants another attempt. */

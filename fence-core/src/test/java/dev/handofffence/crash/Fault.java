@@ -5,8 +5,8 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
 import dev.handofffence.crash.ChangedProduct.Change;
-import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.testing.history.Rule;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -18,7 +18,7 @@ enum Fault {
     @Override
     void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
-      scene.worker(Stops.NONE).run(RunLimits.of(1));
+      scene.worker(Stops.NONE).runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override
@@ -151,7 +151,7 @@ enum Fault {
       scene.accept(IDEMPOTENT);
       var outdated = scene.worker(Stops.NONE);
       scene.store.rotateEpoch();
-      outdated.run(RunLimits.of(1));
+      outdated.runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override
@@ -212,7 +212,7 @@ enum Fault {
     @Override
     void play(CrashFixture scene) throws Exception {
       scene.accept(IDEMPOTENT);
-      scene.worker(Stops.NONE).run(RunLimits.of(1));
+      scene.worker(Stops.NONE).runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.handofffence.crash;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
+import dev.handofffence.worker.RunResult;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -14,11 +14,11 @@ final class HeldWorker implements Stops {
   private final Stop stop;
   private final CountDownLatch arrived = new CountDownLatch(1);
   private final CountDownLatch mayGoOn = new CountDownLatch(1);
-  private final Background<RunCounts> pass;
+  private final Background<RunResult> pass;
 
   private HeldWorker(CrashFixture scene, Stop stop) {
     this.stop = stop;
-    this.pass = Background.start(() -> scene.worker(this).run(RunLimits.of(1)));
+    this.pass = Background.start(() -> scene.worker(this).runOnce(1, Duration.ofMinutes(5)));
   }
 
   /** Takes one Work and returns when its attempt is at the stop. */
@@ -31,7 +31,7 @@ final class HeldWorker implements Stops {
   }
 
   /** Lets the attempt go on, and returns what came of the pass. */
-  RunCounts goOn() throws Exception {
+  RunResult goOn() throws Exception {
     mayGoOn.countDown();
     return pass.result();
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Ledger;
-import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.worker.RunResult;
 import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -133,7 +133,7 @@ class KilledWorkerTest {
     final CrashFixture scene = new CrashFixture().enqueueAll();
     final Map<ProviderSafety, Integer> handoffsBefore = new EnumMap<>(ProviderSafety.class);
     final Map<ProviderSafety, Integer> effectsBefore = new EnumMap<>(ProviderSafety.class);
-    final RunCounts afterwards;
+    final RunResult afterwards;
 
     Crash(Stop killedAt) {
       this.killedAt = killedAt;

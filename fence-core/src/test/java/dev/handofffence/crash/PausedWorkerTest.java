@@ -3,7 +3,7 @@ package dev.handofffence.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.internal.worker.RunCounts;
+import dev.handofffence.worker.RunResult;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -30,7 +30,7 @@ class PausedWorkerTest {
   void workerPausedInItsHandoff_keepsItsWorksAndEndsThem() {
     scene.enqueueAll();
     try (WorkerProcess worker = paused(Stop.DECIDED, 4, 1, 100)) {
-      RunCounts tried = scene.rescue();
+      RunResult tried = scene.rescue();
       assertThat(tried.claimed()).isZero();
       assertThat(tried.suspended()).isZero();
       worker.resume();

@@ -71,7 +71,7 @@ record SendNotice(
         .execute(
             transaction,
             (connection, token) ->
-                Ledger.prepare(connection, work, provider.worker(), contract.providerSafety()),
+                Ledger.prepare(connection, work, provider.worker(work), contract.providerSafety()),
             CancellationToken.none());
   }
 }

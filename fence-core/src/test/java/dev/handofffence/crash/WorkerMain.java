@@ -6,8 +6,8 @@ import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderLine;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import javax.sql.DataSource;
@@ -36,16 +36,16 @@ final class WorkerMain implements Stops {
     ChildJvm.endWithParent(stops.goOn::countDown);
     StoreIdentity store =
         StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
-    WorkerBuilder worker =
+    Worker.Builder worker =
         CrashFixture.worker(
             connections(arguments[0], DurableDatabase.RUNTIME),
             connections(arguments[0], DurableDatabase.DISPATCHER),
             store,
-            new ProviderLine(Integer.parseInt(arguments[3]), UUID.randomUUID()),
+            new ProviderLine(Integer.parseInt(arguments[3])),
             stops);
-    RunLimits each = RunLimits.of(Integer.parseInt(arguments[6]));
+    int maxJobs = Integer.parseInt(arguments[6]);
     for (int pass = 0; pass < Integer.parseInt(arguments[5]); pass++) {
-      ChildJvm.print("ended " + worker.run(each));
+      ChildJvm.print("ended " + worker.runOnce(maxJobs, Duration.ofMinutes(5)));
     }
     ChildJvm.print("at " + Stop.ENDED);
     new CountDownLatch(1).await();

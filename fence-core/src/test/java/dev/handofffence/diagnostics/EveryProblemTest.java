@@ -70,7 +70,6 @@ class EveryProblemTest {
       case SCHEMA_INCONSISTENT ->
           scene.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
       case WORKER_STALLED -> scene.hostWhosePassHangs();
-      case WORKER_IDENTITY_CONFLICT -> scene.secondWorkerWithOneId();
       case STORE_BUSY -> scene.passOverALockedTable();
       case EXECUTORS_STUCK -> scene.hostWhoseExecutorDoesNotReturn();
     };

@@ -31,9 +31,6 @@ import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
@@ -126,7 +123,7 @@ final class ProblemFixture implements AutoCloseable {
             });
     WorkContract<String, String> deployed =
         WorkContract.of(SEND.name(), unable, PayloadCodecs.text(), SEND.providerSafety());
-    worker(Body.executor(deployed, sending())).run(RunLimits.of(1));
+    worker(Body.executor(deployed, sending())).runOnce(1, Duration.ofMinutes(5));
     return suspensionOf(work);
   }
 
@@ -201,7 +198,7 @@ final class ProblemFixture implements AutoCloseable {
   Problem successWithoutAHandoff() {
     WorkContract<String, String> keyed = Store.definition(ProviderSafety.PROVIDER_KEYED);
     queue().enqueueAndCommit(keyed.request("c", "a note"));
-    worker(new WithoutHandoff(keyed)).run(RunLimits.of(1));
+    worker(new WithoutHandoff(keyed)).runOnce(1, Duration.ofMinutes(5));
     String code = queue().find(keyed, "c").orElseThrow().code().orElseThrow();
     return Stream.of(Problem.values()).filter(p -> p.code().equals(code)).findAny().orElseThrow();
   }
@@ -271,9 +268,8 @@ final class ProblemFixture implements AutoCloseable {
   Problem hostWhosePassHangs() {
     GatedConnections dispatcher = new GatedConnections(database.dispatcher(), name -> true);
     dispatcher.hold();
-    WorkerBuilder worker = worker(Body.executor(SEND, sending())).dispatcher(dispatcher);
-    HostOptions options = HostOptions.builder().staleAfter(Duration.ofMillis(100)).build();
-    try (Worker host = worker.options(options).start()) {
+    Worker.Builder worker = worker(Body.executor(SEND, sending())).dispatcher(dispatcher);
+    try (Worker host = worker.stallThreshold(Duration.ofMillis(100)).start()) {
       Awaitility.await()
           .atMost(PATIENCE)
           .until(() -> host.health().state() == WorkerHealth.State.STALLED);
@@ -287,11 +283,11 @@ final class ProblemFixture implements AutoCloseable {
     accept();
     try (CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.execute("LOCK TABLE durable.dispatch");
-      WorkerBuilder impatient =
-          new WorkerBuilder(WorkQueue.of(database.runtimeWith("options=-c lock_timeout=100ms")))
+      Worker.Builder impatient =
+          Worker.builder(WorkQueue.of(database.runtimeWith("options=-c lock_timeout=100ms")))
               .dispatcher(database.dispatcherWith("options=-c lock_timeout=100ms"))
               .register(Body.executor(SEND, sending()));
-      return impatient.run(RunLimits.of(1)).stoppedBy().orElseThrow();
+      return impatient.runOnce(1, Duration.ofMinutes(5)).stoppedBy().orElseThrow();
     }
   }
 
@@ -302,7 +298,7 @@ final class ProblemFixture implements AutoCloseable {
             .leaseDuration(Duration.ofSeconds(1));
     queue().enqueueAndCommit(hurried.request("c", "a note"));
     CountDownLatch mayEnd = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         worker(
             Body.executor(
                 hurried,
@@ -316,18 +312,6 @@ final class ProblemFixture implements AutoCloseable {
           .until(() -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
       mayEnd.countDown();
       return Problem.EXECUTORS_STUCK;
-    }
-  }
-
-  /** As after a copy of a running process was started. */
-  Problem secondWorkerWithOneId() {
-    WorkerBuilder worker = worker(Body.executor(SEND, sending())).workerId(UUID.randomUUID());
-    try (Worker first = worker.start()) {
-      Awaitility.await().atMost(PATIENCE).until(() -> first.health().isHealthy());
-      try (Worker second = worker.start()) {
-        Awaitility.await().atMost(PATIENCE).until(() -> second.health().problem().isPresent());
-        return second.health().problem().orElseThrow();
-      }
     }
   }
 
@@ -348,7 +332,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private void pump(Body<String, String> executors) {
-    worker(Body.executor(SEND, executors)).run(RunLimits.of(1));
+    worker(Body.executor(SEND, executors)).runOnce(1, Duration.ofMinutes(5));
   }
 
   private static Body<String, String> sending() {
@@ -367,8 +351,8 @@ final class ProblemFixture implements AutoCloseable {
         .scope(SCOPE);
   }
 
-  private WorkerBuilder worker(WorkExecutor<?, ?> executor) {
-    return new WorkerBuilder(queue()).dispatcher(database.dispatcher()).register(executor);
+  private Worker.Builder worker(WorkExecutor<?, ?> executor) {
+    return Worker.builder(queue()).dispatcher(database.dispatcher()).register(executor);
   }
 
   private OperationResult<HandoffResult> handOff(HandoffFence fence) throws SQLException {

@@ -23,8 +23,6 @@ import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
@@ -124,7 +122,7 @@ class SecretsTest {
   void outageOfTheDatabase_isLoggedByStateAlone() {
     GatedConnections connections = new GatedConnections(database.runtime(), name -> true);
     connections.refuseWith(new SQLException("hush: password of hush", "28P01"));
-    WorkerBuilder worker = builder(connections).register(Body.executor(SEND, sending("sent")));
+    Worker.Builder worker = builder(connections).register(Body.executor(SEND, sending("sent")));
     try (Worker host = worker.start()) {
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
@@ -158,7 +156,7 @@ class SecretsTest {
                   values.add(envelope);
                   return WorkExit.retryBeforeEffect("later");
                 }))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
     WorkOperator operator = WorkOperator.of(database.operator());
     AuditInfo decision =
         AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
@@ -231,7 +229,7 @@ class SecretsTest {
     builder()
         .threadPool(executor)
         .register(Body.executor(contract, executors))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
   }
 
   private UUID accept(WorkContract<String, String> contract) {
@@ -250,13 +248,13 @@ class SecretsTest {
     return work -> WorkExit.succeeded(result);
   }
 
-  private WorkerBuilder builder() {
+  private Worker.Builder builder() {
     return builder(database.runtime());
   }
 
-  private WorkerBuilder builder(DataSource runtime) {
+  private Worker.Builder builder(DataSource runtime) {
     StoreIdentity store = database.store();
-    return new WorkerBuilder(
+    return Worker.builder(
             WorkQueue.builder(runtime).storeId(store.storeId()).epoch(store.epoch()).build())
         .dispatcher(database.dispatcher());
   }

@@ -22,9 +22,8 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.operator.Cancellation;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -134,7 +133,7 @@ class CancelTest {
             .leaseDuration(Duration.ofSeconds(10));
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch fired = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         scene.store.worker(
             definition,
             work -> {
@@ -144,7 +143,7 @@ class CancelTest {
               return WorkExit.retryBeforeEffect("canceled");
             });
     UUID work = scene.store.write(scope, definition);
-    CompletableFuture<?> pass = Background.run(() -> worker.run(RunLimits.of(1)));
+    CompletableFuture<?> pass = Background.run(() -> worker.runOnce(1, Duration.ofMinutes(5)));
     running.await();
 
     assertDone(cancellation().cancel(scope, work));

@@ -93,8 +93,8 @@ class WakeByCommandTest {
   private void idleHost() {
     scene.store.database.execute(
         """
-        INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, idle_until)
-        VALUES (gen_random_uuid(), gen_random_uuid(), 'idle', gen_random_uuid(), now() + interval '1 hour')
+        INSERT INTO durable.worker (worker_id, display_name, epoch, idle_until)
+        VALUES (gen_random_uuid(), 'idle', gen_random_uuid(), now() + interval '1 hour')
         """);
   }
 

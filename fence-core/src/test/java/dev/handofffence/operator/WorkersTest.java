@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth.State;
 import java.time.Duration;
@@ -26,7 +25,7 @@ class WorkersTest {
 
   @Test
   void worker_isListedDrainedAndResumed() {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         scene.store.worker(
             OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
             work -> WorkExit.succeeded("sent"));

@@ -84,7 +84,7 @@ record ErraticExecutor(
                     connection -> {
                       dawdle(random, 50);
                       return Ledger.prepare(
-                          connection, work, provider.worker(), ProviderSafety.IDEMPOTENT);
+                          connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
         .thenSend(key -> send(work, begun, luck, random));
@@ -150,7 +150,7 @@ record ErraticExecutor(
         .execute(
             transaction,
             (connection, token) ->
-                Ledger.prepare(connection, work, provider.worker(), contract.providerSafety()),
+                Ledger.prepare(connection, work, provider.worker(work), contract.providerSafety()),
             work.cancellation());
   }
 

@@ -67,7 +67,10 @@ final class Fleet implements AutoCloseable {
 
   /** Whether a worker can still do something. */
   boolean isAlive(UUID worker) {
-    return workers.stream().anyMatch(known -> known.id().equals(worker));
+    String name =
+        stage.database.queryValue(
+            "SELECT max(display_name) FROM durable.worker WHERE worker_id = '" + worker + "'");
+    return workers.stream().anyMatch(known -> known.id().toString().equals(name));
   }
 
   /** Kills the one that has run for the longest time, paused or not. */

@@ -10,8 +10,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderLine;
 import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -44,7 +43,7 @@ final class SoakWorker {
   private SoakWorker(String[] arguments) {
     this.url = arguments[0];
     this.store = StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
-    this.provider = new ProviderLine(Integer.parseInt(arguments[3]), UUID.fromString(arguments[4]));
+    this.provider = new ProviderLine(Integer.parseInt(arguments[3]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
     this.mishaps = new WorkerFaults(seed);
@@ -54,16 +53,19 @@ final class SoakWorker {
   public static void main(String[] arguments) throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
     ChildJvm.endWithParent(asked::countDown);
-    HostOptions options =
-        HostOptions.builder().polling(Duration.ofMillis(10), Duration.ofMillis(200)).build();
-    try (var host = new SoakWorker(arguments).worker().options(options).start()) {
+    try (var host =
+        new SoakWorker(arguments)
+            .worker()
+            .name(arguments[4])
+            .pollInterval(Duration.ofMillis(10), Duration.ofMillis(200))
+            .start()) {
       ChildJvm.print("started " + host.health());
       asked.await();
     }
     System.exit(0);
   }
 
-  private WorkerBuilder worker() {
+  private Worker.Builder worker() {
     PGSimpleDataSource source = connections(DurableDatabase.RUNTIME);
     source.setOptions(TIMEOUTS);
     DataSource application = pool(source, EXECUTORS);
@@ -74,9 +76,8 @@ final class SoakWorker {
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
-    return new WorkerBuilder(queue)
+    return Worker.builder(queue)
         .dispatcher(mishaps.striking(connections(DurableDatabase.DISPATCHER)))
-        .workerId(provider.worker())
         .threadPool(mishaps.striking(Executors.newCachedThreadPool()))
         .concurrency(EXECUTORS)
         .register(

@@ -337,8 +337,8 @@ class RetentionTest {
     return UUID.fromString(
         scene.store.database.queryValue(
             """
-            INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, heartbeat_at)
-            VALUES (%s, gen_random_uuid(), 'gone', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
+            INSERT INTO durable.worker (worker_id, display_name, epoch, heartbeat_at)
+            VALUES (%s, 'gone', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
             """
                 .formatted(id, ago)));
   }

@@ -21,10 +21,10 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.SourceFiles;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.surface.Application.Executor;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,7 +164,7 @@ class ApiMisuseTest {
                                 application.send(key);
                                 throw new IllegalStateException("no answer");
                               })))
-          .run(RunLimits.of(1));
+          .runOnce(1, Duration.ofMinutes(5));
     }
 
     assertThat(application.sent).containsExactly(work, work);
@@ -191,7 +191,7 @@ class ApiMisuseTest {
 
     application
         .worker(new Executor<>(contract, work -> work.handOff(tx -> true).thenSend(key -> null)))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(application.queue().find(contract, "swallowed").orElseThrow().state())
         .isEqualTo(WorkState.SUCCEEDED);
@@ -271,7 +271,7 @@ class ApiMisuseTest {
                               key -> {
                                 throw new IllegalStateException("no answer");
                               })))
-          .run(RunLimits.of(1));
+          .runOnce(1, Duration.ofMinutes(5));
     }
 
     assertThat(application.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
@@ -389,7 +389,7 @@ class ApiMisuseTest {
         () ->
             application
                 .worker(new Executor<>(contract, work -> attempt.apply(work, provider)))
-                .run(RunLimits.of(1));
+                .runOnce(1, Duration.ofMinutes(5));
     Background<Object> other = Background.start(worker);
     worker.call();
     other.result();
@@ -426,11 +426,11 @@ class ApiMisuseTest {
     application.queue().enqueueAndCommit(contract.request("pay-again", "a note"));
     Executor<String, String> declining =
         new Executor<>(contract, work -> work.handOff(tx -> false).thenSend(application::send));
-    application.worker(declining).run(RunLimits.of(1));
+    application.worker(declining).runOnce(1, Duration.ofMinutes(5));
 
     EnqueueResult again =
         application.queue().enqueueAndCommit(contract.request("pay-again", "a note"));
-    application.worker(declining).run(RunLimits.of(1));
+    application.worker(declining).runOnce(1, Duration.ofMinutes(5));
 
     assertThat(again.isDuplicate()).isTrue();
     assertThat(again.state()).isEqualTo(WorkState.FAILED);

@@ -10,8 +10,8 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -63,11 +63,11 @@ final class Application implements AutoCloseable {
     return WorkQueue.builder(store.database.runtime()).transactions(transactions).build();
   }
 
-  WorkerBuilder worker(WorkQueue queue, WorkExecutor<?, ?>... executors) {
-    return new WorkerBuilder(queue).dispatcher(store.database.dispatcher()).register(executors);
+  Worker.Builder worker(WorkQueue queue, WorkExecutor<?, ?>... executors) {
+    return Worker.builder(queue).dispatcher(store.database.dispatcher()).register(executors);
   }
 
-  WorkerBuilder worker(WorkExecutor<?, ?>... executors) {
+  Worker.Builder worker(WorkExecutor<?, ?>... executors) {
     return worker(queue(), executors);
   }
 
@@ -89,7 +89,7 @@ final class Application implements AutoCloseable {
                   exit.set(said);
                   return said;
                 }))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
     return new Attempted(work, Objects.requireNonNull(exit.get(), "the executor threw"));
   }
 

@@ -13,7 +13,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.surface.Application.Attempted;
 import dev.handofffence.surface.Application.Executor;
 import java.io.IOException;
@@ -376,7 +375,7 @@ class HandoffExitsTest {
                   exits.add(exit);
                   return exit;
                 }))
-        .run(RunLimits.of(1), stop.token());
+        .runOnce(1, Duration.ofMinutes(5), stop.token());
     return work;
   }
 

@@ -15,10 +15,8 @@ import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.worker.DefaultWorker;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.surface.Application.Executor;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
@@ -65,7 +63,7 @@ class StoppedSendTest {
     UUID work = application.store.enqueue(ONE_ATTEMPT);
     CountDownLatch committed = new CountDownLatch(1);
     CountDownLatch stopped = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         worker(
             () -> {
               committed.countDown();
@@ -77,14 +75,14 @@ class StoppedSendTest {
               return given.handOff(tx -> true).thenSend(application::send);
             });
 
-    DefaultWorker host = worker.drainTimeout(Duration.ofMillis(1)).start();
+    Worker host = worker.drainTimeout(Duration.ofMillis(1)).start();
     committed.await();
     host.close();
 
     assertThat(application.sent).isEmpty();
     assertThat(application.store.state(work)).isEqualTo("ready");
     worker(() -> true, given -> given.handOff(tx -> true).thenSend(application::send))
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
     assertThat(application.sent).containsExactly(work);
   }
 
@@ -107,7 +105,7 @@ class StoppedSendTest {
               attempt.set(given);
               return given.handOff(tx -> true).thenSend(application::send);
             })
-        .run(RunLimits.of(1));
+        .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(application.sent).hasSize(1);
   }
@@ -155,7 +153,7 @@ class StoppedSendTest {
   }
 
   /** Returns a worker with something that happens between the commit and the send. */
-  private static WorkerBuilder worker(Callable<?> afterTheCommit, Body<String, String> body) {
+  private static Worker.Builder worker(Callable<?> afterTheCommit, Body<String, String> body) {
     WorkListener listener =
         new WorkListener() {
           @Override

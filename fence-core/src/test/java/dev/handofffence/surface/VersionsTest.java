@@ -15,7 +15,6 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.worker.RunLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -141,7 +140,7 @@ class VersionsTest {
     oldWorker.losesAnswers = true;
     Charging<ChargeIn> newWorker = new Charging<>(tomorrow);
     application.queue().enqueueAndCommit(today.request(name, new Charge(100)));
-    application.worker(oldWorker).run(RunLimits.of(1));
+    application.worker(oldWorker).runOnce(1, Duration.ofMinutes(5));
 
     application.store.database.execute(
         "UPDATE durable.dispatch SET reconcile_at = clock_timestamp() WHERE reconcile_at IS NOT NULL");

@@ -8,16 +8,16 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.RoleNames;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.RunLimits;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -55,8 +55,6 @@ class DocumentedLimitsTest {
             () -> CONTRACT.timeout(Duration.ofMillis(100)).leaseDuration(Duration.ofMillis(100))),
         Named.of(
             "the longest lease", () -> CONTRACT.timeout(Duration.ofDays(30)).leaseDuration(DAY)),
-        Named.of("one Work", () -> RunLimits.of(1).within(NANO)),
-        Named.of("ten thousand Works", () -> RunLimits.of(10_000)),
         Named.of("no patience", () -> EpochChange.of(EPOCH, "a", "b").within(Duration.ZERO)),
         Named.of("a day's patience", () -> EpochChange.of(EPOCH, "a", "b").within(DAY)),
         Named.of("long names", () -> EpochChange.of(EPOCH, "a".repeat(200), "b".repeat(2000))),
@@ -66,10 +64,8 @@ class DocumentedLimitsTest {
         Named.of("long role", () -> new RoleNames("a".repeat(63), "b", "c", "d")),
         Named.of("polling at once", () -> polling(MILLI, MILLI)),
         Named.of("polling hourly", () -> polling(HOUR, HOUR)),
-        Named.of(
-            "fast heartbeat",
-            () -> HostOptions.builder().heartbeat(Duration.ofMillis(100)).build()),
-        Named.of("no draining", () -> HostOptions.builder().drainTimeout(Duration.ZERO).build()),
+        Named.of("fast heartbeat", () -> worker().heartbeatInterval(Duration.ofMillis(100))),
+        Named.of("no draining", () -> worker().drainTimeout(Duration.ZERO)),
         Named.of("256 offsets", () -> plan(offsets(256), Duration.ofSeconds(256))));
   }
 
@@ -90,10 +86,6 @@ class DocumentedLimitsTest {
             "a lease above the timeout",
             () -> CONTRACT.timeout(HOUR).leaseDuration(HOUR.plus(NANO))),
         Named.of("a long timeout", () -> CONTRACT.timeout(Duration.ofDays(31))),
-        Named.of("no Work", () -> RunLimits.of(0)),
-        Named.of("too much Work", () -> RunLimits.of(10_001)),
-        Named.of("no time", () -> RunLimits.of(1).within(Duration.ZERO)),
-        Named.of("less than no time", () -> RunLimits.of(1).within(NANO.negated())),
         Named.of("negative patience", () -> EpochChange.of(EPOCH, "a", "b").within(NANO.negated())),
         Named.of("too much patience", () -> EpochChange.of(EPOCH, "a", "b").within(DAY.plus(NANO))),
         Named.of("nobody", () -> EpochChange.of(EPOCH, "", "b")),
@@ -117,10 +109,10 @@ class DocumentedLimitsTest {
         Named.of("no pause", () -> polling(Duration.ZERO, MILLI)),
         Named.of("shrinking pauses", () -> polling(HOUR, MILLI)),
         Named.of("a long pause", () -> polling(MILLI, HOUR.plus(NANO))),
-        Named.of("a nameless host", () -> HostOptions.builder().displayName("").build()),
-        Named.of("a long name", () -> HostOptions.builder().displayName("x".repeat(201)).build()),
-        Named.of("a slow heart", () -> HostOptions.builder().heartbeat(HOUR).build()),
-        Named.of("a long drain", () -> HostOptions.builder().drainTimeout(DAY.plus(NANO)).build()),
+        Named.of("a nameless host", () -> worker().name("")),
+        Named.of("a long name", () -> worker().name("x".repeat(201))),
+        Named.of("a slow heart", () -> worker().heartbeatInterval(HOUR)),
+        Named.of("a long drain", () -> worker().drainTimeout(DAY.plus(NANO))),
         Named.of("no offsets", () -> plan(List.of(), HOUR)),
         Named.of("257 offsets", () -> plan(offsets(257), HOUR)),
         Named.of("a late start", () -> plan(List.of(MILLI), HOUR)),
@@ -145,8 +137,12 @@ class DocumentedLimitsTest {
         .hasMessageNotContaining(Problem.INVALID_REQUEST.fix());
   }
 
-  private static HostOptions polling(Duration fastest, Duration slowest) {
-    return HostOptions.builder().polling(fastest, slowest).build();
+  private static Worker.Builder worker() {
+    return Worker.builder(WorkQueue.of(new PGSimpleDataSource()));
+  }
+
+  private static Worker.Builder polling(Duration fastest, Duration slowest) {
+    return worker().pollInterval(fastest, slowest);
   }
 
   private static RetryPolicy plan(List<Duration> offsets, Duration horizon) {

@@ -15,11 +15,10 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.WireProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +74,8 @@ class AllowedEndpointTest {
     for (String url : allowed) {
       queue.allowEndpoint(url);
     }
-    WorkerBuilder worker =
-        new WorkerBuilder(queue.build())
+    Worker.Builder worker =
+        Worker.builder(queue.build())
             .dispatcher(store.database.dispatcher())
             .register(
                 Body.executor(
@@ -86,7 +85,7 @@ class AllowedEndpointTest {
                       return WorkExit.retryBeforeEffect("asked");
                     }));
     store.enqueue(definition);
-    assertThat(worker.run(RunLimits.of(1)).attempts()).isOne();
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).attempts()).isOne();
     return thrown.get();
   }
 

@@ -6,8 +6,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -27,7 +25,7 @@ class ClaimReleaseTest {
   private final WorkContract<String, String> definition = WorkerFixture.keyed();
   private final CountDownLatch mayEnd = new CountDownLatch(1);
   private final AtomicInteger begun = new AtomicInteger();
-  private WorkerBuilder worker;
+  private Worker.Builder worker;
 
   @BeforeEach
   void build() {
@@ -43,7 +41,7 @@ class ClaimReleaseTest {
   @Test
   void hostWhoseExecutorsBecomeSlow_holdsOnlyWhatRuns() {
     accept(3 * FAST);
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = worker.start()) {
       untilOnlyWhatRunsIsClaimed();
 
       mayEnd.countDown();
@@ -56,9 +54,7 @@ class ClaimReleaseTest {
   @Test
   void hostThatFindsNothingMore_holdsOnlyWhatRuns() {
     accept(FAST + PLACES + 3);
-    HostOptions lazy =
-        WorkerFixture.quick().polling(WorkerFixture.NEVER, WorkerFixture.NEVER).build();
-    try (Worker host = worker.options(lazy).start()) {
+    try (Worker host = worker.pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER).start()) {
       untilOnlyWhatRunsIsClaimed();
       mayEnd.countDown();
       WorkerFixture.until(() -> host.health().running() == 0);
@@ -68,7 +64,7 @@ class ClaimReleaseTest {
   @Test
   void hostThatStops_leavesNothingClaimed() {
     accept(3 * FAST);
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = worker.start()) {
       WorkerFixture.until(() -> begun.get() == FAST + PLACES);
       mayEnd.countDown();
       assertThat(host.drain(WorkerFixture.PATIENCE)).isTrue();

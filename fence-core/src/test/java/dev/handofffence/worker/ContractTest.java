@@ -9,9 +9,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -41,11 +39,17 @@ class ContractTest {
   void unregisteredContract_isNotEvenDiscovered() {
     WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = store.worker(known, SENDS);
+    Worker.Builder worker = store.worker(known, SENDS);
     UUID work = store.enqueue(unknown);
 
-    assertThat(worker.run(RunLimits.of(8)))
-        .isEqualTo(new RunCounts(0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+    assertThat(worker.runOnce(8, Duration.ofMinutes(5)))
+        .returns(0, RunResult::claimed)
+        .returns(0, RunResult::attempts)
+        .returns(0, RunResult::succeeded)
+        .returns(0, RunResult::finished)
+        .returns(0, RunResult::retried)
+        .returns(0, RunResult::suspended)
+        .returns(Optional.empty(), RunResult::stoppedBy);
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.isDispatched(work)).isTrue();
   }
@@ -54,11 +58,11 @@ class ContractTest {
   void executorThatIsRegisteredAfterAPass_runsInTheNextOne() {
     WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = store.worker(first, SENDS);
-    worker.run(RunLimits.of(8));
+    Worker.Builder worker = store.worker(first, SENDS);
+    worker.runOnce(8, Duration.ofMinutes(5));
     UUID work = store.enqueue(second);
 
-    worker.register(Body.executor(second, SENDS)).run(RunLimits.of(8));
+    worker.register(Body.executor(second, SENDS)).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -67,11 +71,11 @@ class ContractTest {
   void otherVersion_isLeftToARuntimeThatHasIt() {
     WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
-    WorkerBuilder oldRuntime = store.worker(older, SENDS);
+    Worker.Builder oldRuntime = store.worker(older, SENDS);
     UUID newWork = store.enqueue(newer);
     UUID oldWork = store.enqueue(older);
 
-    oldRuntime.run(RunLimits.of(8));
+    oldRuntime.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(store.state(oldWork)).isEqualTo("succeeded");
     assertThat(store.state(newWork)).isEqualTo("ready");
@@ -103,7 +107,7 @@ class ContractTest {
     UUID work = store.enqueue(definition);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
 
-    store.worker(definition, SENDS).run(RunLimits.of(8));
+    store.worker(definition, SENDS).runOnce(8, Duration.ofMinutes(5));
 
     assertLeftToOthers(work, "payload_hash_mismatch");
   }
@@ -116,10 +120,10 @@ class ContractTest {
             PayloadCodecs.text(),
             new UndecodableText("text"),
             ProviderSafety.MANUAL_RESOLUTION);
-    WorkerBuilder worker = store.worker(definition, SENDS);
+    Worker.Builder worker = store.worker(definition, SENDS);
     UUID work = store.enqueue(definition);
 
-    worker.run(RunLimits.of(8));
+    worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.permits(work)).isEqualTo("unresolved");
@@ -129,7 +133,7 @@ class ContractTest {
   private static void runWith(WorkContract<String, String> accepted, PayloadCodec<String> payload) {
     WorkContract<String, String> deployed =
         WorkContract.of(accepted.name(), payload, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
-    store.worker(deployed, SENDS).run(RunLimits.of(8));
+    store.worker(deployed, SENDS).runOnce(8, Duration.ofMinutes(5));
   }
 
   private static void assertLeftToOthers(UUID work, String code) {

@@ -8,9 +8,8 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -43,11 +42,11 @@ class FairDiscoveryTest {
   @Test
   void floodedScope_doesNotStarveAnother() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     flood(definition, 5);
     List<UUID> quiet = accept(definition, QUIET, 3);
 
-    worker.run(RunLimits.of(16));
+    worker.runOnce(16, Duration.ofMinutes(5));
 
     assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
   }
@@ -55,11 +54,11 @@ class FairDiscoveryTest {
   @Test
   void floodOfUrgentWork_doesNotStarveAnotherScope() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(4, definition);
+    Worker.Builder worker = runtime(4, definition);
     flood(definition, 9);
     UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
 
-    worker.run(RunLimits.of(8));
+    worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
   }
@@ -68,11 +67,11 @@ class FairDiscoveryTest {
   void floodedContract_doesNotStarveAnother() {
     var flooded = Store.definition(ProviderSafety.IDEMPOTENT);
     var other = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, flooded, other);
+    Worker.Builder worker = runtime(1, flooded, other);
     flood(flooded, 5);
     List<UUID> quiet = accept(other, "flood", 3);
 
-    worker.run(RunLimits.of(16));
+    worker.runOnce(16, Duration.ofMinutes(5));
 
     assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
   }
@@ -80,13 +79,13 @@ class FairDiscoveryTest {
   @Test
   void expiredLeaseBehindAFlood_isRecovered() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     UUID lost = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
     store.lease(Store.SCOPE, lost, UUID.randomUUID());
     store.expireLease(lost);
     flood(definition, 5);
 
-    assertThat(worker.run(RunLimits.of(8)).retried()).isEqualTo(1);
+    assertThat(worker.runOnce(8, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.permits(lost)).startsWith("unresolved");
   }
@@ -95,12 +94,12 @@ class FairDiscoveryTest {
   @Test
   void everyScope_getsItsTurn_overManyPasses() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(4, definition);
+    Worker.Builder worker = runtime(4, definition);
     flood(definition, 5);
     List<UUID> quiet =
         IntStream.range(0, 60).mapToObj(n -> accept(definition, "one-" + n, 1).get(0)).toList();
 
-    IntStream.range(0, 40).forEach(n -> worker.run(RunLimits.of(4)));
+    IntStream.range(0, 40).forEach(n -> worker.runOnce(4, Duration.ofMinutes(5)));
 
     assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
   }
@@ -108,7 +107,7 @@ class FairDiscoveryTest {
   @Test
   void scopesWithNothingDueYet_doNotHoldUpTheTurns() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     flood(definition, 5);
     WorkRows.of(store.database, definition)
         .inScopes("'later-' || n")
@@ -117,7 +116,7 @@ class FairDiscoveryTest {
         .write(500);
     UUID quiet = accept(definition, QUIET, 1).get(0);
 
-    worker.run(RunLimits.of(40));
+    worker.runOnce(40, Duration.ofMinutes(5));
 
     assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
   }
@@ -125,7 +124,7 @@ class FairDiscoveryTest {
   @Test
   void dueWork_behindUrgentWorkOfItsScopeThatIsNotDueYet_hasItsTurn() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     flood(definition, 5);
     for (int priority : List.of(9, 7, 6)) {
       WorkRows.of(store.database, definition)
@@ -136,7 +135,7 @@ class FairDiscoveryTest {
     }
     UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
 
-    worker.run(RunLimits.of(8));
+    worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
   }
@@ -145,11 +144,11 @@ class FairDiscoveryTest {
   @Test
   void urgentWork_goesFirst_whoeverElseHasATurn() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(2, definition);
+    Worker.Builder worker = runtime(2, definition);
     flood(definition, 5, "'flood-' || n % 20");
     UUID urgent = store.enqueue("urgent", definition, r -> r.priority(9));
 
-    worker.run(RunLimits.of(2));
+    worker.runOnce(2, Duration.ofMinutes(5));
 
     assertThat(urgent).matches(FairDiscoveryTest::hasSucceeded);
   }
@@ -159,12 +158,12 @@ class FairDiscoveryTest {
   @ValueSource(ints = {4, 12})
   void lockedHeadOfALane_doesNotHideTheRestOfIt(int lockedWorks) throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     flood(definition, 5);
     List<UUID> head = accept(definition, QUIET, lockedWorks);
     UUID behind = store.enqueue(QUIET, definition, r -> r.priority(0));
 
-    whileLocked(head, () -> worker.run(RunLimits.of(400)));
+    whileLocked(head, () -> worker.runOnce(400, Duration.ofMinutes(5)));
 
     assertThat(behind).matches(FairDiscoveryTest::hasSucceeded);
   }
@@ -172,7 +171,7 @@ class FairDiscoveryTest {
   @Test
   void expiredLeases_ofLockedWorks_doNotHideAnother() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = runtime(1, definition);
+    Worker.Builder worker = runtime(1, definition);
     flood(definition, 5);
     List<UUID> lost =
         IntStream.range(0, 6)
@@ -181,7 +180,7 @@ class FairDiscoveryTest {
     lost.forEach(work -> store.lease(Store.SCOPE, work, UUID.randomUUID()));
     lost.forEach(store::expireLease);
 
-    whileLocked(lost.subList(0, 5), () -> worker.run(RunLimits.of(8)));
+    whileLocked(lost.subList(0, 5), () -> worker.runOnce(8, Duration.ofMinutes(5)));
 
     assertThat(store.permits(lost.get(5))).startsWith("unresolved");
   }
@@ -196,9 +195,9 @@ class FairDiscoveryTest {
   }
 
   @SafeVarargs
-  private static WorkerBuilder runtime(
+  private static Worker.Builder runtime(
       int concurrency, WorkContract<String, String>... definitions) {
-    WorkerBuilder builder = store.builder().concurrency(concurrency);
+    Worker.Builder builder = store.builder().concurrency(concurrency);
     for (WorkContract<String, String> definition : definitions) {
       builder.register(Body.executor(definition, WorkerFixture.succeeding()));
     }

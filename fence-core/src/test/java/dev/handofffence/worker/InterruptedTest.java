@@ -9,8 +9,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -99,7 +97,7 @@ class InterruptedTest {
       WorkContract<String, String> contract,
       Body<String, String> executors,
       AtomicBoolean interrupted) {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .threadPool(
@@ -112,7 +110,7 @@ class InterruptedTest {
                         .start())
             .register(Body.executor(contract, executors));
     UUID work = accepted();
-    worker.run(RunLimits.of(1));
+    worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }
 

@@ -7,9 +7,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -44,7 +41,7 @@ class OutcomeRecordingTest {
   @Test
   void exceptionThatCannotBeDescribed_isReported() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work -> {
@@ -52,7 +49,7 @@ class OutcomeRecordingTest {
             });
     UUID work = store.enqueue(definition);
 
-    assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.history(work)).endsWith("unresolved:executor_exception");
   }
@@ -61,7 +58,7 @@ class OutcomeRecordingTest {
   void rejectionThatCannotBeDescribed_isReportedAndGivesThePlaceBack() {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     AtomicBoolean rejected = new AtomicBoolean();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(1)
@@ -75,24 +72,25 @@ class OutcomeRecordingTest {
             .register(Body.executor(definition, WorkerFixture.succeeding()));
     UUID work = store.enqueue(definition);
 
-    assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
     assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
 
     store.makeDue(work);
-    assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"42501", "P0001"})
   void reportThatTheStoreRefuses_doesNotHoldUpTheOthers(String sqlState) throws Exception {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(8).register(Body.executor(definition, endingTogether(8)));
     List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
     UUID culprit = works.get(3);
     refuse("NEW.work_id = '" + culprit + "'", sqlState);
 
-    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(8)));
+    CompletableFuture<RunResult> pass =
+        Background.supply(() -> worker.runOnce(8, Duration.ofMinutes(5)));
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
         .untilAsserted(
@@ -112,8 +110,8 @@ class OutcomeRecordingTest {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID culprit = store.enqueue(definition);
     refuse("NEW.work_id = '" + culprit + "'", "P0001");
-    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+    try (Worker host = worker.start()) {
       WorkerFixture.until(() -> refusals() >= 6);
 
       List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
@@ -129,12 +127,13 @@ class OutcomeRecordingTest {
   @Test
   void manyReports_outlastAnOutage() throws Exception {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(210).register(Body.executor(definition, endingTogether(210)));
     IntStream.range(0, 210).forEach(n -> store.enqueue(definition));
     refuse("true", "57P01");
 
-    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(210)));
+    CompletableFuture<RunResult> pass =
+        Background.supply(() -> worker.runOnce(210, Duration.ofMinutes(5)));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> refusals() >= 2);
 
     acceptAgain();

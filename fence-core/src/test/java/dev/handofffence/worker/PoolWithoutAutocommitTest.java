@@ -15,12 +15,11 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.admin.ServiceRole;
 import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,7 @@ class PoolWithoutAutocommitTest {
   private final HikariDataSource operatorPool = pool(DurableDatabase.OPERATOR);
   private final WorkContract<String, String> definition =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
-  private final WorkerBuilder worker =
+  private final Worker.Builder worker =
       store
           .builder(runtimePool)
           .dispatcher(dispatcherPool)
@@ -60,7 +59,7 @@ class PoolWithoutAutocommitTest {
     UUID work = store.enqueue(definition);
     assertThat(store.state(work)).as("committed").isEqualTo("ready");
 
-    worker.run(RunLimits.of(1));
+    worker.runOnce(1, Duration.ofMinutes(5));
 
     assertThat(operator().list(about(Store.SCOPE, work), 10))
         .extracting(WorkView::state)

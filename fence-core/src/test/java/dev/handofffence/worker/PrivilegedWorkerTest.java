@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -40,12 +39,12 @@ class PrivilegedWorkerTest {
 
   /** Several reports long. */
   private String logOfAHost(DataSource runtimeDataSource) {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder(runtimeDataSource)
             .register(Body.executor(WorkerFixture.keyed(), WorkerFixture.succeeding()));
     try (CapturedLog log = CapturedLog.start();
-        Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+        Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       for (int report = 0; report < 3; report++) {
         String last = heartbeat();

@@ -13,11 +13,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.worker.DefaultWorker;
-import dev.handofffence.internal.worker.ReconciliationResult;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.operator.WorkFilter;
 import java.io.IOException;
 import java.sql.Connection;
@@ -37,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class ReconcilerLimitsTest {
 
-  private static final RunLimits PASS = RunLimits.of(100);
   private static final Duration SHORT = Duration.ofSeconds(1);
 
   private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
@@ -56,16 +50,16 @@ class ReconcilerLimitsTest {
   void providersThatDoNotAnswer_holdUpNoOtherWork() throws Exception {
     WorkContract<String, String> silent = reconciled();
     WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(2)
             .register(Body.executor(silent, LOSING, hanging()))
             .register(Body.executor(other, WorkerFixture.succeeding()));
     for (int i = 0; i < 4; i++) {
-      inDoubt(worker, silent);
+      inDoubt(silent);
     }
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = worker.start()) {
       Waits.until(store.database, "SELECT max(reconcile_count) = 1 FROM durable.dispatch");
 
       UUID work = store.enqueue(other);
@@ -80,16 +74,19 @@ class ReconcilerLimitsTest {
   @Test
   void reconcilerThatDoesNotAnswer_isNotAskedAboutTheSameWorkMeanwhile() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, hanging());
-    UUID work = inDoubt(worker, definition);
-    CompletableFuture<ReconciliationResult> first = Background.supply(() -> worker.reconcile(PASS));
+    Worker.Builder worker = runtime(definition, hanging());
+    UUID work = inDoubt(definition);
+    CompletableFuture<RunResult> first =
+        Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
     makeDue(work);
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     mayAnswer.countDown();
-    assertThat(first).succeedsWithin(300, TimeUnit.SECONDS).matches(r -> r.undecided() == 1);
+    assertThat(first)
+        .succeedsWithin(300, TimeUnit.SECONDS)
+        .matches(r -> r.reconcilerCalls() == 1 && r.reconciled() == 0);
     assertThat(asked).hasValue(1);
   }
 
@@ -97,7 +94,7 @@ class ReconcilerLimitsTest {
   void reconciler_isToldToStopAfterTheDurationOfALease() {
     WorkContract<String, String> definition = reconciled();
     CountDownLatch told = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         runtime(
             definition,
             (work, token) -> {
@@ -105,9 +102,11 @@ class ReconcilerLimitsTest {
               told.await();
               return Evidence.unknown();
             });
-    inDoubt(worker, definition);
+    inDoubt(definition);
 
-    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+        .returns(1, RunResult::reconcilerCalls)
+        .returns(0, RunResult::reconciled);
   }
 
   @Test
@@ -116,7 +115,7 @@ class ReconcilerLimitsTest {
         Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID[] work = new UUID[1];
     CountDownLatch maySend = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .register(
@@ -129,33 +128,36 @@ class ReconcilerLimitsTest {
                     },
                     answering(Evidence.notApplied())));
     work[0] = store.enqueue(definition);
-    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(PASS));
+    CompletableFuture<RunResult> pass =
+        Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
     Waits.until(
         store.database,
         "SELECT count(*) = 1 FROM durable.dispatch WHERE lease_expires_at < clock_timestamp()");
-    Background.supply(() -> store.worker(definition, LOSING).run(PASS)).get();
+    Background.supply(() -> store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5)))
+        .get();
     assertThat(store.state(work[0])).isEqualTo("suspended/reconciliation_required");
     makeDue(work[0]);
 
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     maySend.countDown();
     assertThat(pass).succeedsWithin(300, TimeUnit.SECONDS);
-    assertThat(worker.reconcile(PASS).notApplied()).isEqualTo(1);
+    assertThat(pass.get().reconciled()).isEqualTo(1);
+    assertThat(store.state(work[0])).isEqualTo("ready");
   }
 
   @Test
   void floodOfOneScope_hidesNoOther() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, answering(Evidence.unknown()));
+    Worker.Builder worker = runtime(definition, answering(Evidence.unknown()));
     for (int i = 0; i < 30; i++) {
-      inDoubt(worker, definition);
+      inDoubt(definition);
     }
     String quiet = "tenant-b";
     UUID work = store.enqueue(quiet, definition, request -> request);
-    worker.run(PASS);
+    store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
 
-    worker.reconcile(RunLimits.of(10));
+    worker.runOnce(10, Duration.ofMinutes(5));
 
     assertThat(store.dispatch(work, "reconcile_count")).isEqualTo("1");
   }
@@ -163,26 +165,26 @@ class ReconcilerLimitsTest {
   @Test
   void allOfAScope_areAskedAboutInOnePass() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
+    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
     for (int i = 0; i < 10; i++) {
-      inDoubt(worker, definition);
+      inDoubt(definition);
     }
 
-    assertThat(worker.reconcile(PASS).applied()).isEqualTo(10);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(10);
   }
 
   @Test
   void lockedRow_isPassedOver() throws SQLException {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
-    UUID locked = inDoubt(worker, definition);
-    UUID free = inDoubt(worker, definition);
+    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
+    UUID locked = inDoubt(definition);
+    UUID free = inDoubt(definition);
     try (Connection rival = store.database.superuser().getConnection();
         Statement statement = rival.createStatement()) {
       rival.setAutoCommit(false);
       statement.execute("SELECT FROM durable.dispatch WHERE work_id = '" + locked + "' FOR UPDATE");
 
-      assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
+      assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
       rival.rollback();
     }
     assertThat(store.state(free)).isEqualTo("succeeded");
@@ -191,12 +193,12 @@ class ReconcilerLimitsTest {
   @Test
   void runtimeOfAnOldEpoch_movesNothing() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder old = runtime(definition, answering(Evidence.applied(null)));
-    UUID work = inDoubt(old, definition);
+    Worker.Builder old = runtime(definition, answering(Evidence.applied(null)));
+    UUID work = inDoubt(definition);
     store.rotateEpoch();
     String before = store.everythingOf(work);
 
-    assertThat(old.reconcile(PASS).asked()).isZero();
+    assertThat(old.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     assertThat(store.everythingOf(work)).isEqualTo(before);
   }
@@ -204,24 +206,24 @@ class ReconcilerLimitsTest {
   @Test
   void releasedEpoch_isAskedAboutAgain() {
     WorkContract<String, String> definition = reconciled();
-    UUID work = inDoubt(runtime(definition, hanging()), definition);
+    UUID work = inDoubt(definition);
     store.rotateEpoch();
-    WorkerBuilder worker = runtime(definition, answering(Evidence.applied(null)));
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     assertDone(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
     makeDue(work);
-    assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   void executorThatThrowsWhatItMayNot_isSurvived() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder losing = runtime(definition, hanging());
-    UUID work = inDoubt(losing, definition);
-    WorkerBuilder worker =
+
+    UUID work = inDoubt(definition);
+    Worker.Builder worker =
         store
             .builder()
             .threadPool(
@@ -231,7 +233,7 @@ class ReconcilerLimitsTest {
             .register(Body.executor(definition, LOSING, answering(Evidence.applied(null))));
 
     for (int i = 0; i < 20; i++) {
-      assertThat(worker.reconcile(PASS).asked()).isZero();
+      assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
       makeDue(work);
     }
   }
@@ -239,12 +241,12 @@ class ReconcilerLimitsTest {
   @Test
   void stopNow_saysThatAReconcilerWasGivenUp() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, hanging());
-    inDoubt(worker, definition);
-    DefaultWorker host = worker.options(WorkerFixture.quick().build()).start();
+    Worker.Builder worker = runtime(definition, hanging());
+    inDoubt(definition);
+    Worker host = worker.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
-    assertThat(host.stopNow(Duration.ofMillis(300))).isFalse();
+    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
   }
 
   private WorkContract<String, String> reconciled() {
@@ -265,15 +267,15 @@ class ReconcilerLimitsTest {
     return (work, token) -> answer;
   }
 
-  private WorkerBuilder runtime(
+  private Worker.Builder runtime(
       WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
     return store.builder().register(Body.executor(definition, LOSING, reconciler));
   }
 
-  private UUID inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+  private UUID inDoubt(WorkContract<String, String> definition) {
     UUID work = // only the reconciler needs the short lease
         store.enqueue(definition.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
-    worker.run(PASS);
+    store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
     return work;
   }

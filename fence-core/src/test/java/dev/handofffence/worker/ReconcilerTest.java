@@ -15,9 +15,6 @@ import dev.handofffence.WorkReconciler;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.worker.ReconciliationResult;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -33,7 +30,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Registered reconcilers decide about unknown outcomes (protocol section 9). */
 class ReconcilerTest {
 
-  private static final RunLimits PASS = RunLimits.of(100);
   private static final String AMBIGUOUS = "suspended/reconciliation_required";
 
   private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
@@ -53,13 +49,13 @@ class ReconcilerTest {
   @Test
   void applied_endsAsSucceededWithTheResultThatTheProviderTold() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("no. 7"));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("no. 7"));
     UUID work = inDoubt(worker, definition);
 
-    ReconciliationResult result = worker.reconcile(PASS);
+    RunResult result = worker.runOnce(100, Duration.ofMinutes(5));
 
-    assertThat(result.asked()).isEqualTo(1);
-    assertThat(result.applied()).isEqualTo(1);
+    assertThat(result.reconcilerCalls()).isEqualTo(1);
+    assertThat(result.reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("applied");
     assertThat(
@@ -74,10 +70,10 @@ class ReconcilerTest {
   @Test
   void appliedWithoutAResult_endsAsSucceeded() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = inDoubt(worker, definition);
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -85,12 +81,12 @@ class ReconcilerTest {
   @Test
   void notApplied_isTriedAgain() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
     UUID work = inDoubt(worker, definition);
 
-    ReconciliationResult result = worker.reconcile(PASS);
+    RunResult result = worker.runOnce(100, Duration.ofMinutes(5));
 
-    assertThat(result.notApplied()).isEqualTo(1);
+    assertThat(result.reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.permits(work)).isEqualTo("no_effect");
     assertThat(store.isDispatched(work)).isTrue();
@@ -103,10 +99,10 @@ class ReconcilerTest {
         Store.definition(
             ProviderSafety.RECONCILE_BEFORE_RETRY,
             RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
     UUID work = inDoubt(worker, definition);
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("failed");
   }
@@ -114,11 +110,11 @@ class ReconcilerTest {
   @Test
   void requestedCancellation_isCarriedOutWhenNothingHappened() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.notApplied());
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
     UUID work = inDoubt(worker, definition);
     assertDone(store.cancellation().cancel(Store.SCOPE, work));
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("canceled");
   }
@@ -126,22 +122,24 @@ class ReconcilerTest {
   @Test
   void undecided_changesNothingAndIsAskedAgainLater() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.unknown());
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.unknown());
     UUID work = inDoubt(worker, definition);
 
-    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+        .returns(1, RunResult::reconcilerCalls)
+        .returns(0, RunResult::reconciled);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     assertThat(asked(work)).isEqualTo("1");
 
     makeDue(work);
-    assertThat(worker.reconcile(PASS).asked()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isEqualTo(1);
   }
 
   @Test
   void failingReconciler_changesNothing() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         runtime(
             definition,
             (work, token) -> {
@@ -149,7 +147,9 @@ class ReconcilerTest {
             });
     UUID work = inDoubt(worker, definition);
 
-    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+        .returns(1, RunResult::reconcilerCalls)
+        .returns(0, RunResult::reconciled);
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
   }
 
@@ -158,7 +158,7 @@ class ReconcilerTest {
     WorkContract<String, String> definition = reconciled();
     List<String> sent = new CopyOnWriteArrayList<>();
     List<String> askedAbout = new CopyOnWriteArrayList<>();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .register(
@@ -175,7 +175,7 @@ class ReconcilerTest {
                     }));
     inDoubt(worker, definition);
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(askedAbout).isEqualTo(sent).hasSize(1);
   }
@@ -184,7 +184,7 @@ class ReconcilerTest {
   void answer_isDroppedWhenSomebodyElseDecidedMeanwhile() {
     WorkContract<String, String> definition = reconciled();
     UUID[] work = new UUID[1];
-    WorkerBuilder worker =
+    Worker.Builder worker =
         runtime(
             definition,
             (asked, token) -> {
@@ -196,7 +196,9 @@ class ReconcilerTest {
             });
     work[0] = inDoubt(worker, definition);
 
-    assertThat(worker.reconcile(PASS).undecided()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+        .returns(1, RunResult::reconcilerCalls)
+        .returns(0, RunResult::reconciled);
 
     assertThat(store.state(work[0])).isEqualTo("succeeded");
     assertThat(store.permits(work[0])).isEqualTo("applied");
@@ -207,7 +209,7 @@ class ReconcilerTest {
     WorkContract<String, String> definition = reconciled();
     CountDownLatch asking = new CountDownLatch(1);
     CountDownLatch mayAnswer = new CountDownLatch(1);
-    WorkerBuilder first =
+    Worker.Builder first =
         runtime(
             definition,
             (work, token) -> {
@@ -215,13 +217,13 @@ class ReconcilerTest {
               mayAnswer.await();
               return Evidence.applied(null);
             });
-    WorkerBuilder second = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder second = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = inDoubt(first, definition);
 
-    Thread asker = new Thread(() -> first.reconcile(PASS));
+    Thread asker = new Thread(() -> first.runOnce(100, Duration.ofMinutes(5)));
     asker.start();
     assertThat(asking.await(300, TimeUnit.SECONDS)).isTrue();
-    assertThat(second.reconcile(PASS).asked()).isZero();
+    assertThat(second.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     mayAnswer.countDown();
     asker.join();
 
@@ -231,15 +233,15 @@ class ReconcilerTest {
   @Test
   void leaseThatWasLost_isReconciledToo() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(definition);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);
 
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     makeDue(work);
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -247,11 +249,11 @@ class ReconcilerTest {
   @Test
   void workOfAnOlderEpoch_waitsForItsRelease() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = inDoubt(worker, definition);
     store.change("dispatch", work, "epoch_no = 0");
 
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
   }
@@ -264,13 +266,13 @@ class ReconcilerTest {
     WorkContract<String, String> definition =
         Store.definition(
             safety, RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(definition);
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
     makeDue(work);
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
@@ -278,49 +280,49 @@ class ReconcilerTest {
   @Test
   void manualResolution_isNeverAskedAbout() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
-    WorkerBuilder worker = store.worker(definition, LOSING);
+    Worker.Builder worker = store.worker(definition, LOSING);
     UUID work = store.enqueue(definition);
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(isAskedAbout(work)).isFalse();
     makeDue(work);
-    WorkerBuilder asking = runtime(definition, (asked, token) -> Evidence.applied(null));
-    assertThat(asking.reconcile(PASS).asked()).isZero();
+    Worker.Builder asking = runtime(definition, (asked, token) -> Evidence.applied(null));
+    assertThat(asking.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
   }
 
   @Test
   void contractWithoutReconciler_isNotDiscovered() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = store.worker(definition, LOSING);
+    Worker.Builder worker = store.worker(definition, LOSING);
     UUID work = store.enqueue(definition);
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
 
-    assertThat(worker.reconcile(PASS).asked()).isZero();
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     assertThat(asked(work)).isEqualTo("0");
   }
 
   @Test
   void cancelledPass_asksNobody() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     inDoubt(worker, definition);
     CancellationSource cancelled = new CancellationSource();
     cancelled.cancel();
 
-    ReconciliationResult result = worker.reconcile(PASS, cancelled.token());
+    RunResult result = worker.runOnce(100, Duration.ofMinutes(5), cancelled.token());
 
-    assertThat(result.asked()).isZero();
+    assertThat(result.reconcilerCalls()).isZero();
   }
 
   @Test
   void history_namesWhoDecided() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = inDoubt(worker, definition);
 
-    worker.reconcile(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.history(work)).endsWith("reconcile:succeeded");
     assertThat(
@@ -334,9 +336,9 @@ class ReconcilerTest {
   @Test
   void first_isAskedWhenTheLostLeaseHadTimeToBeNoticed() {
     WorkContract<String, String> definition = reconciled();
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = store.enqueue(definition);
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(
             store.database.queryValue(
@@ -353,10 +355,10 @@ class ReconcilerTest {
         Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(1));
-    WorkerBuilder worker = runtime(definition, (work, token) -> Evidence.applied(null));
+    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
     UUID work = store.enqueue(definition);
 
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = worker.start()) {
       Waits.until(
           store.database,
           "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'");
@@ -369,15 +371,15 @@ class ReconcilerTest {
     return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
-  private static WorkerBuilder runtime(
+  private static Worker.Builder runtime(
       WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
     return store.builder().register(Body.executor(definition, LOSING, reconciler));
   }
 
   /** Accepts a Work, runs it and makes it due to be asked about. */
-  private static UUID inDoubt(WorkerBuilder worker, WorkContract<String, String> definition) {
+  private static UUID inDoubt(Worker.Builder worker, WorkContract<String, String> definition) {
     UUID work = store.enqueue(definition);
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     makeDue(work);
     return work;

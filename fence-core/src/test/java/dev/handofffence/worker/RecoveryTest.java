@@ -6,8 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,10 +38,10 @@ class RecoveryTest {
   @CsvSource({"IDEMPOTENT", "PROVIDER_KEYED"})
   void workThatMayBeRepeated_isSentAgainWithTheSameKey(ProviderSafety safety) {
     WorkContract<String, String> definition = Store.definition(safety);
-    WorkerBuilder worker = runtime(definition);
+    Worker.Builder worker = runtime(definition);
     UUID work = lost(definition);
 
-    WorkerFixture.until(() -> worker.run(RunLimits.of(8)).succeeded() == 1);
+    WorkerFixture.until(() -> worker.runOnce(8, Duration.ofMinutes(5)).succeeded() == 1);
 
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
     assertThat(sent).containsExactly(work);
@@ -57,7 +56,7 @@ class RecoveryTest {
     WorkContract<String, String> definition = Store.definition(safety);
     UUID work = lost(definition);
 
-    assertThat(runtime(definition).run(RunLimits.of(8)).suspended()).isEqualTo(1);
+    assertThat(runtime(definition).runOnce(8, Duration.ofMinutes(5)).suspended()).isEqualTo(1);
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo("unresolved");
@@ -71,7 +70,7 @@ class RecoveryTest {
     return work;
   }
 
-  private WorkerBuilder runtime(WorkContract<String, String> definition) {
+  private Worker.Builder runtime(WorkContract<String, String> definition) {
     return store.worker(
         definition,
         work -> {

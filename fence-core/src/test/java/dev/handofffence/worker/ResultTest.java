@@ -11,8 +11,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,10 +76,10 @@ class ResultTest {
   }
 
   private static <R> UUID run(WorkContract<String, R> definition, Body<String, R> executor) {
-    WorkerBuilder worker = store.builder().register(Body.executor(definition, executor));
+    Worker.Builder worker = store.builder().register(Body.executor(definition, executor));
     String key = UUID.randomUUID().toString();
     UUID work = store.enqueue(new Request(Store.SCOPE, definition.request(key, "a note")));
-    worker.run(RunLimits.of(1));
+    worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }
 }

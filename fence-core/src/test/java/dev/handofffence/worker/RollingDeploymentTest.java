@@ -8,9 +8,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -37,8 +34,8 @@ class RollingDeploymentTest {
 
   private WorkContract<String, String> first;
   private WorkContract<String, String> second;
-  private WorkerBuilder oldWorker;
-  private WorkerBuilder newWorker;
+  private Worker.Builder oldWorker;
+  private Worker.Builder newWorker;
 
   @BeforeAll
   static void open() {
@@ -62,9 +59,16 @@ class RollingDeploymentTest {
   void oldWorker_isNotEvenShownWorkOfTheNewVersion() {
     UUID work = store.enqueue(second);
 
-    RunCounts result = oldWorker.run(RunLimits.of(8));
+    RunResult result = oldWorker.runOnce(8, Duration.ofMinutes(5));
 
-    assertThat(result).isEqualTo(new RunCounts(0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+    assertThat(result)
+        .returns(0, RunResult::claimed)
+        .returns(0, RunResult::attempts)
+        .returns(0, RunResult::succeeded)
+        .returns(0, RunResult::finished)
+        .returns(0, RunResult::retried)
+        .returns(0, RunResult::suspended)
+        .returns(Optional.empty(), RunResult::stoppedBy);
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.history(work)).isEqualTo("accepted");
     assertThat(store.isDispatched(work)).isTrue();
@@ -75,15 +79,15 @@ class RollingDeploymentTest {
     UUID older = store.enqueue(first);
     UUID newer = store.enqueue(second);
 
-    assertThat(newWorker.run(RunLimits.of(8)).succeeded()).isEqualTo(2);
+    assertThat(newWorker.runOnce(8, Duration.ofMinutes(5)).succeeded()).isEqualTo(2);
 
     assertThat(ran).isEqualTo(Map.of(older, "new worker, upgraded", newer, "new worker, a note"));
   }
 
   @Test
   void bothWorkers_sideBySide_leaveNothing() {
-    try (Worker old = oldWorker.options(WorkerFixture.quick().build()).start();
-        Worker replacement = newWorker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker old = oldWorker.start();
+        Worker replacement = newWorker.start()) {
       for (int i = 0; i < 20; i++) {
         UUID older = store.enqueue(first);
         UUID newer = store.enqueue(second);
@@ -100,16 +104,16 @@ class RollingDeploymentTest {
   /** What the old worker began and could not finish before it went. */
   @Test
   void workThatTheOldWorkerBegan_isFinishedByTheNewOne() {
-    WorkerBuilder failing =
+    Worker.Builder failing =
         store
             .builder()
             .register(Body.executor(first, work -> WorkExit.retryBeforeEffect("stopping")));
     UUID work = store.enqueue(first);
-    assertThat(failing.run(RunLimits.of(1)).retried()).isEqualTo(1);
+    assertThat(failing.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
-        .until(() -> newWorker.run(RunLimits.of(1)).succeeded() == 1);
+        .until(() -> newWorker.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
 
     assertThat(ran).isEqualTo(Map.of(work, "new worker, upgraded"));
     assertThat(store.permits(work)).isEqualTo("no_effect applied");
@@ -124,7 +128,7 @@ class RollingDeploymentTest {
         .write(500);
     UUID newer = store.enqueue(second);
 
-    newWorker.run(RunLimits.of(16));
+    newWorker.runOnce(16, Duration.ofMinutes(5));
 
     assertThat(store.state(newer)).isEqualTo("succeeded");
   }

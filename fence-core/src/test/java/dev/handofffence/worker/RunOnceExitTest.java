@@ -8,9 +8,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -40,7 +38,7 @@ class RunOnceExitTest {
   void work_succeedsWithItsResultAndHistory() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.PROVIDER_KEYED);
     List<WorkContext<String, String>> seen = new CopyOnWriteArrayList<>();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work -> {
@@ -49,9 +47,16 @@ class RunOnceExitTest {
             });
     UUID work = store.enqueue(definition);
 
-    RunCounts result = worker.run(RunLimits.of(32));
+    RunResult result = worker.runOnce(32, Duration.ofMinutes(5));
 
-    assertThat(result).isEqualTo(new RunCounts(1, 1, 1, 0, 0, 0, 0, Optional.empty()));
+    assertThat(result)
+        .returns(1, RunResult::claimed)
+        .returns(1, RunResult::attempts)
+        .returns(1, RunResult::succeeded)
+        .returns(1, RunResult::finished)
+        .returns(0, RunResult::retried)
+        .returns(0, RunResult::suspended)
+        .returns(Optional.empty(), RunResult::stoppedBy);
     assertThat(seen).extracting(WorkContext::payload).containsExactly("a note");
     assertThat(seen).extracting(WorkContext::attempt).containsExactly(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -87,10 +92,10 @@ class RunOnceExitTest {
   void exit_leadsWhereTheSafetySays(
       ProviderSafety safety, String exit, String state, String permit, String event) {
     WorkContract<String, String> definition = Store.definition(safety);
-    WorkerBuilder worker = store.worker(definition, executor(exit));
+    Worker.Builder worker = store.worker(definition, executor(exit));
     UUID work = store.enqueue(definition);
 
-    worker.run(RunLimits.of(1));
+    worker.runOnce(1, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo(permit);

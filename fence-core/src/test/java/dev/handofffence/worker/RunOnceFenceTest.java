@@ -12,10 +12,9 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -81,7 +80,7 @@ class RunOnceFenceTest {
 
   private UUID run(Use use, String note) {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work -> {
@@ -90,7 +89,7 @@ class RunOnceFenceTest {
               return WorkExit.succeeded(note);
             });
     UUID work = store.enqueue(definition);
-    worker.run(RunLimits.of(1));
+    worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }
 

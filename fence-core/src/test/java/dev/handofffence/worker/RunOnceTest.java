@@ -14,9 +14,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -58,33 +55,33 @@ class RunOnceTest {
   @Test
   void pass_endsAtItsItems() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = store.worker(definition, SENDS);
+    Worker.Builder worker = store.worker(definition, SENDS);
     accept(definition, 25);
 
-    assertThat(worker.run(RunLimits.of(10)).succeeded()).isEqualTo(10);
-    assertThat(worker.run(RunLimits.of(100)).succeeded()).isEqualTo(15);
-    assertThat(worker.run(RunLimits.of(100)).claimed()).isZero();
+    assertThat(worker.runOnce(10, Duration.ofMinutes(5)).succeeded()).isEqualTo(10);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).succeeded()).isEqualTo(15);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).claimed()).isZero();
   }
 
   /** It was handed back, for instance. The pass begins where the one before it ended. */
   @Test
   void workThatWasDueBeforeTheLastPass_isFound() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = store.worker(definition, SENDS);
+    Worker.Builder worker = store.worker(definition, SENDS);
     WorkRows rows = WorkRows.of(store.database, definition).in(Store.SCOPE);
     rows.write();
-    assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
 
     rows.due("now() - interval '1 hour'").write();
 
-    assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
   }
 
   @Test
   void pass_runsManyScopesTogether() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
     Set<String> seen = ConcurrentHashMap.newKeySet();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work -> {
@@ -101,7 +98,7 @@ class RunOnceTest {
         .atMost(Duration.ofMinutes(5))
         .until(
             () -> {
-              worker.run(RunLimits.of(100));
+              worker.runOnce(100, Duration.ofMinutes(5));
               return store.database.queryValue(
                   "SELECT count(*) FROM durable.permit p JOIN durable.scope USING (scope_key)"
                       + " WHERE scope_id LIKE 'many-%' AND state = 'applied' AND attempt = 2");
@@ -115,7 +112,7 @@ class RunOnceTest {
   void higherPriority_goesFirst() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
     List<UUID> order = new CopyOnWriteArrayList<>();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(1)
@@ -130,7 +127,7 @@ class RunOnceTest {
     UUID middle = store.enqueue(Store.SCOPE, definition, r -> r.priority(5));
     UUID first = store.enqueue(Store.SCOPE, definition, r -> r.priority(9));
 
-    worker.run(RunLimits.of(100));
+    worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(order).containsExactly(first, middle, last);
   }
@@ -142,7 +139,7 @@ class RunOnceTest {
         Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
     CountDownLatch running = new CountDownLatch(2);
     CountDownLatch mayEnd = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(2)
@@ -156,10 +153,11 @@ class RunOnceTest {
                     }));
     accept(definition, 5);
 
-    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(100)));
+    CompletableFuture<RunResult> pass =
+        Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
     assertThat(running.await(300, TimeUnit.SECONDS)).isTrue();
 
-    assertThat(worker.run(RunLimits.of(9).within(Duration.ofMillis(50))).claimed()).isZero();
+    assertThat(worker.runOnce(9, Duration.ofMillis(50)).claimed()).isZero();
     assertThat(
             store.database.queryValue(
                 "SELECT count(*) FROM durable.permit JOIN durable.dispatch USING (scope_key, work_id)"
@@ -175,7 +173,7 @@ class RunOnceTest {
   void workThatStaysLocked_doesNotHoldUpTheOthers() throws Exception {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
     List<CallerSession> leftOpen = new CopyOnWriteArrayList<>();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work -> {
@@ -186,10 +184,11 @@ class RunOnceTest {
             });
     accept(definition, 1);
 
-    CompletableFuture<RunCounts> stuck = Background.supply(() -> worker.run(RunLimits.of(1)));
+    CompletableFuture<RunResult> stuck =
+        Background.supply(() -> worker.runOnce(1, Duration.ofMinutes(5)));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> !leftOpen.isEmpty());
     accept(definition, 6);
-    assertThat(worker.run(RunLimits.of(6)).succeeded()).isEqualTo(6);
+    assertThat(worker.runOnce(6, Duration.ofMinutes(5)).succeeded()).isEqualTo(6);
 
     assertThat(stuck).isNotDone();
     leftOpen.get(0).close();
@@ -199,7 +198,7 @@ class RunOnceTest {
   @Test
   void executorThatFailsToStartAnAttempt_isRetriedWithoutEffect() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         onExecutor(
             definition,
             task -> {
@@ -207,7 +206,7 @@ class RunOnceTest {
             });
     UUID work = accept(definition, 1).get(0);
 
-    assertThat(worker.run(RunLimits.of(1)).retried()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.permits(work)).isEqualTo("no_effect");
     assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
@@ -216,7 +215,7 @@ class RunOnceTest {
   @Test
   void errorOfTheExecutor_costsNoAttempt() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         onExecutor(
             definition,
             task -> {
@@ -224,7 +223,7 @@ class RunOnceTest {
             });
     List<UUID> works = accept(definition, 3);
 
-    assertThat(worker.run(RunLimits.of(3)).retried()).isEqualTo(3);
+    assertThat(worker.runOnce(3, Duration.ofMinutes(5)).retried()).isEqualTo(3);
 
     assertThat(works)
         .allSatisfy(
@@ -237,7 +236,7 @@ class RunOnceTest {
   @Test
   void executorThatRunsAnAttemptAndThrows_isNotReportedTwice() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         onExecutor(
             definition,
             task -> {
@@ -246,12 +245,12 @@ class RunOnceTest {
             });
     UUID work = accept(definition, 1).get(0);
 
-    assertThat(worker.run(RunLimits.of(1)).succeeded()).isEqualTo(1);
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
 
     assertThat(store.history(work)).doesNotContain("quarantined");
   }
 
-  private static WorkerBuilder onExecutor(
+  private static Worker.Builder onExecutor(
       WorkContract<String, String> definition, Executor executor) {
     return store.builder().threadPool(executor).register(Body.executor(definition, SENDS));
   }
@@ -259,7 +258,7 @@ class RunOnceTest {
   @Test
   void executorThatIsRejectedByItsHost_isRetriedWithoutEffect() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .threadPool(
@@ -269,7 +268,7 @@ class RunOnceTest {
             .register(Body.executor(definition, SENDS));
     UUID work = accept(definition, 1).get(0);
 
-    RunCounts result = worker.run(RunLimits.of(1));
+    RunResult result = worker.runOnce(1, Duration.ofMinutes(5));
 
     assertThat(result.retried()).isEqualTo(1);
     assertThat(result.attempts()).isZero();
@@ -280,11 +279,11 @@ class RunOnceTest {
   @Test
   void workOfAnotherEpoch_isLeftForItsRelease() {
     WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    WorkerBuilder worker = store.worker(definition, SENDS);
+    Worker.Builder worker = store.worker(definition, SENDS);
     UUID work = accept(definition, 1).get(0);
     store.change("dispatch", work, "epoch_no = 0");
 
-    assertThat(worker.run(RunLimits.of(8)).claimed()).isZero();
+    assertThat(worker.runOnce(8, Duration.ofMinutes(5)).claimed()).isZero();
     assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
   }
 
@@ -294,10 +293,10 @@ class RunOnceTest {
         Store.definition(ProviderSafety.IDEMPOTENT, RetryPolicy.maxAttempts(1))
             .timeout(Duration.ofHours(1))
             .leaseDuration(Duration.ofSeconds(30));
-    WorkerBuilder worker = store.worker(definition, work -> WorkExit.retryBeforeEffect("refused"));
+    Worker.Builder worker = store.worker(definition, work -> WorkExit.retryBeforeEffect("refused"));
     UUID work = accept(definition, 1).get(0);
 
-    assertThat(worker.run(RunLimits.of(8)).finished()).isEqualTo(1);
+    assertThat(worker.runOnce(8, Duration.ofMinutes(5)).finished()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("failed");
     assertThat(store.history(work)).endsWith("failed:refused");
   }
@@ -316,7 +315,7 @@ class RunOnceTest {
         .hasMessageContaining("has two executors");
     assertThatThrownBy(() -> store.builder().concurrency(0))
         .isInstanceOf(FenceException.class)
-        .hasMessageContaining("concurrency is 0; allowed are 1 to 1000");
+        .hasMessageContaining("concurrency must be between 1 and 1,000, but was 0");
     assertThatThrownBy(
             () -> WorkQueue.builder(store.database.runtime()).allowEndpoint("http://localhost"))
         .isInstanceOf(FenceException.class)

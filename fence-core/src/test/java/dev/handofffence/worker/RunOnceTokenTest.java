@@ -15,9 +15,6 @@ import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.admin.EpochChange;
 import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
@@ -55,7 +52,7 @@ class RunOnceTokenTest {
         running.countDown();
         return awaitEnd(given.cancellation());
       };
-  private WorkerBuilder worker;
+  private Worker.Builder worker;
   private UUID work;
 
   @BeforeAll
@@ -76,7 +73,7 @@ class RunOnceTokenTest {
 
   @Test
   void lease_isRenewedForAsLongAsTheExecutorRuns() throws Exception {
-    CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+    CompletableFuture<RunResult> pass = start(CancellationToken.none());
     String granted = leaseEnd();
 
     // Well past the lease: it would have ended without renewals.
@@ -96,7 +93,7 @@ class RunOnceTokenTest {
 
   @Test
   void token_firesWhenTheLeaseIsLost() throws Exception {
-    CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+    CompletableFuture<RunResult> pass = start(CancellationToken.none());
 
     store.expireLease(work);
 
@@ -109,7 +106,7 @@ class RunOnceTokenTest {
     try (WireProxy proxy = store.database.proxy()) {
       GatedConnections gated = through(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
-      CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+      CompletableFuture<RunResult> pass = start(CancellationToken.none());
       gated.hold();
 
       renewal.awaitReached();
@@ -128,7 +125,7 @@ class RunOnceTokenTest {
     try (WireProxy proxy = store.database.proxy()) {
       through(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
-      CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+      CompletableFuture<RunResult> pass = start(CancellationToken.none());
       String granted = leaseEnd();
 
       renewal.awaitReached();
@@ -154,7 +151,7 @@ class RunOnceTokenTest {
     try (Store rotated = new Store()) {
       worker = rotated.worker(definition, executors);
       rotated.enqueue(definition);
-      CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+      CompletableFuture<RunResult> pass = start(CancellationToken.none());
 
       StoreAdministration.of(rotated.database.owner())
           .rotateEpoch(
@@ -168,7 +165,7 @@ class RunOnceTokenTest {
 
   @Test
   void token_firesWhenCancellationWasRequested() throws Exception {
-    CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+    CompletableFuture<RunResult> pass = start(CancellationToken.none());
 
     store.requestCancellation(work);
 
@@ -179,7 +176,7 @@ class RunOnceTokenTest {
   @Test
   void token_firesWhenThePassIsCancelled() throws Exception {
     CancellationSource shutdown = new CancellationSource();
-    CompletableFuture<RunCounts> pass = start(shutdown.token());
+    CompletableFuture<RunResult> pass = start(shutdown.token());
 
     shutdown.cancel();
 
@@ -189,7 +186,7 @@ class RunOnceTokenTest {
 
   @Test
   void token_firesAtTheDeadline() throws Exception {
-    CompletableFuture<RunCounts> pass = start(CancellationToken.none());
+    CompletableFuture<RunResult> pass = start(CancellationToken.none());
 
     store.passDeadline(work);
 
@@ -202,12 +199,13 @@ class RunOnceTokenTest {
     CancellationSource shutdown = new CancellationSource();
     shutdown.cancel();
 
-    assertThat(worker.run(RunLimits.of(8), shutdown.token()).claimed()).isZero();
+    assertThat(worker.runOnce(8, Duration.ofMinutes(5), shutdown.token()).claimed()).isZero();
     assertThat(store.state(work)).isEqualTo("ready");
   }
 
-  private CompletableFuture<RunCounts> start(CancellationToken token) throws InterruptedException {
-    CompletableFuture<RunCounts> pass = Background.supply(() -> worker.run(RunLimits.of(1), token));
+  private CompletableFuture<RunResult> start(CancellationToken token) throws InterruptedException {
+    CompletableFuture<RunResult> pass =
+        Background.supply(() -> worker.runOnce(1, Duration.ofMinutes(5), token));
     assertThat(running.await(300, TimeUnit.SECONDS)).isTrue();
     return pass;
   }

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -13,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class RuntimeWithoutContractsTest {
 
   private final Store store = new Store();
-  private final WorkerBuilder worker = store.builder();
+  private final Worker.Builder worker = store.builder();
 
   @AfterEach
   void close() {
@@ -22,7 +21,7 @@ class RuntimeWithoutContractsTest {
 
   @Test
   void workerWithoutExecutors_isRefused() {
-    assertThatThrownBy(() -> worker.run(RunLimits.of(1)))
+    assertThatThrownBy(() -> worker.runOnce(1, Duration.ofMinutes(5)))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
         .hasMessageContaining("no executor is registered");

@@ -15,9 +15,6 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.RunCounts;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.PostgresServer;
 import java.time.Duration;
 import java.util.List;
@@ -124,7 +121,7 @@ class StoppedRunTest {
   void missingSchema_isNamed() {
     store.database.execute("DROP SCHEMA durable CASCADE");
 
-    RunCounts result = runtime(store.builder()).run(RunLimits.of(8));
+    RunResult result = runtime(store.builder()).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(Problem.SCHEMA_MISSING);
   }
@@ -151,7 +148,7 @@ class StoppedRunTest {
 
   @Test
   void epochRotatedDuringTheExecutor_dropsItsReportAndStops() {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             given -> {
@@ -159,7 +156,7 @@ class StoppedRunTest {
               return WorkExit.succeeded("sent");
             });
 
-    RunCounts result = worker.run(RunLimits.of(8));
+    RunResult result = worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(Problem.EPOCH_MISMATCH);
     assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
@@ -168,7 +165,7 @@ class StoppedRunTest {
 
   @Test
   void connectionsKilledDuringTheExecutor_costNothing() {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             given -> {
@@ -176,7 +173,7 @@ class StoppedRunTest {
               return WorkExit.succeeded("sent");
             });
 
-    RunCounts result = worker.run(RunLimits.of(1));
+    RunResult result = worker.runOnce(1, Duration.ofMinutes(5));
 
     assertThat(result.succeeded()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -188,7 +185,7 @@ class StoppedRunTest {
     AtomicInteger mostTogether = new AtomicInteger();
     CountDownLatch killed = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(2)
@@ -208,7 +205,8 @@ class StoppedRunTest {
                     }));
     accept(2);
     try (CapturedLog log = CapturedLog.start()) {
-      Background<RunCounts> first = Background.start(() -> worker.run(RunLimits.of(9)));
+      Background<RunResult> first =
+          Background.start(() -> worker.runOnce(9, Duration.ofMinutes(5)));
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(
@@ -217,7 +215,7 @@ class StoppedRunTest {
                       || log.text().contains("Recording reports fails"));
       accept(4);
 
-      assertThat(worker.run(RunLimits.of(9)).succeeded()).isEqualTo(5);
+      assertThat(worker.runOnce(9, Duration.ofMinutes(5)).succeeded()).isEqualTo(5);
 
       go.countDown();
       assertThat(first.result().succeeded()).isEqualTo(2);
@@ -234,8 +232,9 @@ class StoppedRunTest {
   void poolWithAutocommitOff_worksAndGetsItsConnectionsBackAsTheyWere() throws Exception {
     try (HikariDataSource runtimes = pool(store.database.runtime());
         HikariDataSource dispatchers = pool(store.database.dispatcher())) {
-      RunCounts result =
-          runtime(store.builder(runtimes).dispatcher(dispatchers)).run(RunLimits.of(8));
+      RunResult result =
+          runtime(store.builder(runtimes).dispatcher(dispatchers))
+              .runOnce(8, Duration.ofMinutes(5));
 
       assertThat(result.succeeded()).isEqualTo(1);
       assertThat(runtimes.getHikariPoolMXBean().getActiveConnections()).isZero();
@@ -254,8 +253,8 @@ class StoppedRunTest {
     return new HikariDataSource(config);
   }
 
-  private void assertStopped(WorkerBuilder builder, Problem problem) {
-    RunCounts result = runtime(builder).run(RunLimits.of(8));
+  private void assertStopped(Worker.Builder builder, Problem problem) {
+    RunResult result = runtime(builder).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(problem);
     assertThat(result.claimed()).isZero();
@@ -263,7 +262,7 @@ class StoppedRunTest {
     assertThat(store.state(work)).isEqualTo("ready");
   }
 
-  private WorkerBuilder runtime(WorkerBuilder builder) {
+  private Worker.Builder runtime(Worker.Builder builder) {
     return builder.register(Body.executor(definition, sends));
   }
 

@@ -16,10 +16,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.thread.Threads;
-import dev.handofffence.internal.worker.DefaultWorker;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.RunLimits;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -62,8 +58,8 @@ class StuckCallTest {
         WorkContract.of(
             "notes.hang", new HangingText(), PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
     List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
-    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.until(() -> works.stream().filter(this::hasSucceeded).count() == 7);
       WorkerFixture.until(() -> host.health().running() == 1); // an attempt ends after its row
       mayReturn.countDown();
@@ -74,9 +70,9 @@ class StuckCallTest {
   void callThatDoesNotReturn_isNotRepeatedInItsProcess() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(2).register(Body.executor(definition, deaf()));
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
@@ -99,9 +95,9 @@ class StuckCallTest {
   void hostThatHasLostAllPlaces_isStale() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(1).register(Body.executor(definition, deaf()));
-    try (DefaultWorker host = worker.options(soonStale()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofSeconds(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
@@ -117,13 +113,16 @@ class StuckCallTest {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.MANUAL_RESOLUTION);
     UUID work = store.enqueue(definition);
     Queue<Runnable> unheard = new ConcurrentLinkedQueue<>();
-    WorkerBuilder deaf = store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
-    try (DefaultWorker host = deaf.threadPool(unheard::add).options(soonStale()).start()) {
+    Worker.Builder deaf = store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
+    try (Worker host =
+        WorkerFixture.quick(deaf.threadPool(unheard::add))
+            .stallThreshold(Duration.ofSeconds(1))
+            .start()) {
       WorkerFixture.until(() -> isStuck(host.health()));
 
       lengthenLeases();
-      WorkerBuilder other = store.worker(definition, WorkerFixture.succeeding());
-      WorkerFixture.until(() -> other.run(RunLimits.of(1)).succeeded() == 1);
+      Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
+      WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
 
       assertThat(store.permits(work)).isEqualTo("no_effect applied");
       unheard.remove().run();
@@ -143,9 +142,9 @@ class StuckCallTest {
           return WorkExit.succeeded("sent");
         };
     List<UUID> works = List.of(store.enqueue(definition), store.enqueue(definition));
-    WorkerBuilder worker = store.worker(definition, failing).concurrency(1);
+    Worker.Builder worker = store.worker(definition, failing).concurrency(1);
     PrintStream log = System.err;
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       System.setErr(new FullLog());
       works.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> host.health().isHealthy());
@@ -160,7 +159,7 @@ class StuckCallTest {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
     List<UUID> works = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
     Executor threads = Threads.pool("test");
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .worker(definition, WorkerFixture.succeeding())
             .concurrency(2)
@@ -173,7 +172,7 @@ class StuckCallTest {
                 });
     PrintStream log = System.err;
     System.setErr(new FullLog());
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       works.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> host.health().isHealthy());
     } finally {
@@ -200,19 +199,18 @@ class StuckCallTest {
   void hostThatHasStopped_renewsNoLease() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    DefaultWorker host =
-        store
-            .builder()
-            .register(Body.executor(definition, deaf()))
-            .options(WorkerFixture.quick().build())
+    Worker host =
+        WorkerFixture.quick(store.builder().register(Body.executor(definition, deaf())))
+            .drainTimeout(Duration.ZERO)
+            .stopTimeout(Duration.ofMillis(100))
             .start();
     WorkerFixture.until(() -> calls.get() == 1);
 
-    assertThat(host.stopNow(Duration.ofMillis(100))).isFalse();
+    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
 
     lengthenLeases();
-    WorkerBuilder other = store.worker(definition, WorkerFixture.succeeding());
-    WorkerFixture.until(() -> other.run(RunLimits.of(1)).succeeded() == 1);
+    Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
+    WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
     assertThat(store.permits(work)) // an attempt that began too late was put off
         .matches("(no_effect )*unresolved applied");
   }
@@ -227,7 +225,7 @@ class StuckCallTest {
   void reconcilersThatHang_doNotStopReconciliation() {
     WorkContract<String, String> definition =
         WorkerFixture.brief(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .concurrency(4)
@@ -242,12 +240,12 @@ class StuckCallTest {
                       return Evidence.applied("found");
                     }));
     List<UUID> works = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
-    worker.run(RunLimits.of(3));
+    store.worker(definition, LOSING).runOnce(3, Duration.ofMinutes(5));
     works.forEach(
         work ->
             store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 s'"));
 
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.until(() -> works.stream().filter(this::hasSucceeded).count() == 2);
       WorkerFixture.until(
           () -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
@@ -260,8 +258,10 @@ class StuckCallTest {
   void listenerThatDoesNotReturn_isSeenAndHoldsUpNoOtherEnd() {
     HangingListener executor = new HangingListener();
     UUID first = store.enqueue(executor.contract());
-    HostOptions options = WorkerFixture.quick().staleAfter(Duration.ofMillis(100)).build();
-    try (DefaultWorker host = store.builder().register(executor).options(options).start()) {
+    try (Worker host =
+        WorkerFixture.quick(store.builder().register(executor))
+            .stallThreshold(Duration.ofMillis(100))
+            .start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       UUID second = store.enqueue(executor.contract());
 
@@ -303,10 +303,6 @@ class StuckCallTest {
     }
   }
 
-  private static HostOptions soonStale() {
-    return WorkerFixture.quick().staleAfter(Duration.ofSeconds(1)).build();
-  }
-
   private static boolean isStuck(WorkerHealth health) {
     return health.state() == WorkerHealth.State.STALLED
         && health.problem().equals(Optional.of(Problem.EXECUTORS_STUCK));
@@ -319,10 +315,9 @@ class StuckCallTest {
   void hostWhosePlacesWereLostJustNow_isNotStale() {
     WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(1).register(Body.executor(definition, deaf()));
-    HostOptions patient = WorkerFixture.quick().staleAfter(Duration.ofHours(1)).build();
-    try (DefaultWorker host = worker.options(patient).start()) {
+    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofHours(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 

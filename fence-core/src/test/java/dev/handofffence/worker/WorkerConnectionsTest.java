@@ -12,7 +12,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -43,7 +42,7 @@ class WorkerConnectionsTest {
     UUID work = store.enqueue(definition);
     try (HikariDataSource pool = pool(5)) {
       List<Connection> taken = List.of(connect(pool), connect(pool));
-      try (Worker host = runtime(pool, 1).options(WorkerFixture.quick().build()).start()) {
+      try (Worker host = runtime(pool, 1).start()) {
         WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
         assertThat(host.health().problem()).contains(Problem.STORE_UNAVAILABLE);
         assertThat(store.state(work)).isEqualTo("ready");
@@ -63,8 +62,8 @@ class WorkerConnectionsTest {
         WorkerFixture.brief(ProviderSafety.PROVIDER_KEYED).leaseDuration(Duration.ofSeconds(10));
     UUID work = store.enqueue(brief);
     try (HikariDataSource pool = pool(5)) {
-      WorkerBuilder worker = store.builder(pool).register(Body.executor(brief, held.executors()));
-      try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Worker.Builder worker = store.builder(pool).register(Body.executor(brief, held.executors()));
+      try (Worker host = worker.start()) {
         WorkerFixture.until(() -> held.running.getCount() == 0);
         String granted = store.dispatch(work, "lease_expires_at");
         List<Connection> taken = takeAll(pool);
@@ -84,7 +83,7 @@ class WorkerConnectionsTest {
   void poolThatIsTooSmall_isWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource small = pool(11);
-        Worker host = runtime(small, 8).options(WorkerFixture.quick().build()).start()) {
+        Worker host = runtime(small, 8).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       assertThat(log.text()).contains("has 11 connections at most").contains("allow 12");
     }
@@ -94,7 +93,7 @@ class WorkerConnectionsTest {
   @Test
   void poolThatLeavesNoConnectionForAnExecutor_isRefused() {
     try (HikariDataSource all = pool(5)) {
-      WorkerBuilder worker = runtime(all, 1).dispatcher(all);
+      Worker.Builder worker = runtime(all, 1).dispatcher(all);
       assertThatThrownBy(worker::start)
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR100")
@@ -106,7 +105,7 @@ class WorkerConnectionsTest {
   void poolThatIsLargeEnough_isNotWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource enough = pool(12);
-        Worker host = runtime(enough, 8).options(WorkerFixture.quick().build()).start()) {
+        Worker host = runtime(enough, 8).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       assertThat(log.text()).doesNotContain("connections at most");
     }
@@ -134,7 +133,7 @@ class WorkerConnectionsTest {
     }
   }
 
-  private WorkerBuilder runtime(HikariDataSource pool, int concurrency) {
+  private Worker.Builder runtime(HikariDataSource pool, int concurrency) {
     return store
         .builder(pool)
         .concurrency(concurrency)

@@ -6,7 +6,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.HostOptions;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -25,11 +24,22 @@ final class WorkerFixture {
   private WorkerFixture() {}
 
   /** Options of a host that notices everything soon. */
-  static HostOptions.Builder quick() {
-    return HostOptions.builder()
-        .polling(Duration.ofMillis(5), Duration.ofMillis(50))
-        .heartbeat(Duration.ofMillis(200))
+  static Worker.Builder quick(Worker.Builder builder) {
+    return builder
+        .pollInterval(Duration.ofMillis(5), Duration.ofMillis(50))
+        .heartbeatInterval(Duration.ofMillis(200))
         .drainTimeout(PATIENCE);
+  }
+
+  /** Polls once an hour, so only a notification can wake the worker in time. */
+  static Worker.Builder hourly(Worker.Builder builder) {
+    return quick(builder).pollInterval(NEVER, NEVER);
+  }
+
+  /** Closes the worker and returns whether all its calls finished in time. */
+  static boolean closesCleanly(Worker worker) {
+    worker.close();
+    return worker.drain(Duration.ZERO);
   }
 
   static WorkContract<String, String> keyed() {

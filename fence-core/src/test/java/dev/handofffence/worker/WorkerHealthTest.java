@@ -13,8 +13,6 @@ import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -42,7 +40,7 @@ class WorkerHealthTest {
   @Test
   void host_isNotStartedUntilItIsRegisteredAndHasLooked() {
     connections.hold();
-    try (Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(runtime()).start()) {
       assertThat(host.health().state()).isEqualTo(WorkerHealth.State.NOT_STARTED);
       connections.open();
       WorkerFixture.untilHealth(
@@ -55,13 +53,12 @@ class WorkerHealthTest {
   void hostWhosePassHangs_isStale() {
     GatedConnections dispatcher = new GatedConnections(store.database.dispatcher(), name -> true);
     dispatcher.hold();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .dispatcher(dispatcher)
             .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host =
-        worker.options(WorkerFixture.quick().staleAfter(Duration.ofMillis(300)).build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofMillis(300)).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.STALLED);
       assertThat(host.health().problem()).contains(Problem.WORKER_STALLED);
 
@@ -74,7 +71,7 @@ class WorkerHealthTest {
   @Test
   void hostThatWaitsForALock_saysSoBeforeItIsStale() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
-        Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+        Worker host = WorkerFixture.quick(runtime()).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
       UUID work = store.enqueue(definition);
@@ -94,9 +91,7 @@ class WorkerHealthTest {
   void hostThatWaitsForALock_isStale() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
         Worker host =
-            runtime()
-                .options(WorkerFixture.quick().staleAfter(Duration.ofMillis(300)).build())
-                .start()) {
+            WorkerFixture.quick(runtime()).stallThreshold(Duration.ofMillis(300)).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
       UUID work = store.enqueue(definition);
@@ -115,12 +110,11 @@ class WorkerHealthTest {
 
   @Test
   void idleHost_isNotStaleHoweverLongItsPausesAre() {
-    HostOptions lazy =
-        WorkerFixture.quick()
-            .polling(WorkerFixture.NEVER, WorkerFixture.NEVER)
-            .staleAfter(Duration.ofMillis(100))
-            .build();
-    try (Worker host = runtime().options(lazy).start()) {
+    try (Worker host =
+        WorkerFixture.quick(runtime())
+            .pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER)
+            .stallThreshold(Duration.ofMillis(100))
+            .start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       String heartbeat = heartbeat();
       WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // longer than the bound
@@ -159,8 +153,8 @@ class WorkerHealthTest {
             .register(Body.executor(definition, WorkerFixture.succeeding())));
   }
 
-  private static void assertSaysWrongPassword(WorkerBuilder worker) {
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+  private static void assertSaysWrongPassword(Worker.Builder worker) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
 
       WorkerHealth health = host.health();
@@ -171,8 +165,8 @@ class WorkerHealthTest {
   }
 
   private void assertUnavailableUntilOpen() {
-    WorkerBuilder worker = runtime();
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = runtime();
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
       assertThat(host.health().problem()).contains(Problem.STORE_UNAVAILABLE);
       connections.open();
@@ -183,13 +177,13 @@ class WorkerHealthTest {
 
   @Test
   void rotatedEpoch_makesTheHostIncompatibleAndOneOfTheNewEpochGoesOn() {
-    WorkerBuilder old = runtime();
+    Worker.Builder old = runtime();
     UUID next = UUID.randomUUID();
-    WorkerBuilder fresh =
+    Worker.Builder fresh =
         store
             .builder(StoreIdentity.of(store.identity().storeId(), next))
             .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = old.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(old).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
 
       rotateTo(next);
@@ -197,7 +191,7 @@ class WorkerHealthTest {
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
       assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
       UUID work = acceptIn(next);
-      try (Worker successor = fresh.options(WorkerFixture.quick().build()).start()) {
+      try (Worker successor = WorkerFixture.quick(fresh).start()) {
         WorkerFixture.untilSucceeded(store, work);
         assertThat(successor.health().isHealthy()).isTrue();
       }
@@ -209,11 +203,11 @@ class WorkerHealthTest {
   @Test
   void hostOfTheNextEpoch_waitsForItsRotation() {
     UUID next = UUID.randomUUID();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder(StoreIdentity.of(store.identity().storeId(), next))
             .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
 
       rotateTo(next);
@@ -226,9 +220,9 @@ class WorkerHealthTest {
   @Test
   void hostOfAnOtherStore_isIncompatible() {
     StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
       assertThat(host.health().problem()).contains(Problem.STORE_MISMATCH);
       assertThat(store.database.queryValue("SELECT count(*) FROM durable.worker")).isEqualTo("0");
@@ -239,10 +233,10 @@ class WorkerHealthTest {
   @Test
   void hostOfAnotherStore_staysIncompatible() {
     StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
     AtomicInteger inARow = new AtomicInteger();
-    try (Worker host = worker.options(HostOptions.standard()).start()) {
+    try (Worker host = worker.start()) {
       WorkerFixture.until(
           () -> {
             boolean isSaid = host.health().state() == WorkerHealth.State.INCOMPATIBLE;
@@ -254,65 +248,12 @@ class WorkerHealthTest {
   @Test
   void missingSchema_isIncompatibleUntilItIsThere() {
     store.database.execute("ALTER SCHEMA durable RENAME TO elsewhere");
-    try (Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(runtime()).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
       assertThat(host.health().problem()).contains(Problem.SCHEMA_MISSING);
 
       store.database.execute("ALTER SCHEMA elsewhere RENAME TO durable");
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-    }
-  }
-
-  @Test
-  void secondWorkerWithTheSameId_waitsUntilTheFirstHasStopped() {
-    UUID id = UUID.randomUUID();
-    Worker first = runtimeOf(id).options(WorkerFixture.quick().build()).start();
-    WorkerFixture.untilState(first, WorkerHealth.State.HEALTHY);
-
-    HostOptions patient = WorkerFixture.quick().heartbeat(Duration.ofMinutes(1)).build();
-    try (Worker second = runtimeOf(id).options(patient).start()) {
-      WorkerFixture.untilState(second, WorkerHealth.State.INCOMPATIBLE);
-      assertThat(second.health().problem()).contains(Problem.WORKER_IDENTITY_CONFLICT);
-      WorkerFixture.untilHealthy(first);
-
-      first.close();
-      WorkerFixture.untilState(second, WorkerHealth.State.HEALTHY);
-    }
-  }
-
-  @Test
-  void workerThatDied_isReplacedWhenItHasMissedItsReports() {
-    UUID id = UUID.randomUUID();
-    store.database.execute(
-        "INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, heartbeat_at, drain_requested_at) VALUES ('%s', gen_random_uuid(), 'killed', gen_random_uuid(), clock_timestamp() - interval '300 ms', now())"
-            .formatted(id));
-
-    try (Worker host =
-        runtimeOf(id).options(WorkerFixture.quick().displayName("successor").build()).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      assertThat(
-              store.database.queryValue(
-                  "SELECT display_name || ' ' || (epoch = '%s') || ' ' || (started_at > heartbeat_at - interval '1 hour') FROM durable.worker"
-                      .formatted(store.identity().epoch())))
-          .isEqualTo("successor true true");
-    }
-  }
-
-  @Test
-  void workerWhoseIdWasTakenOver_stopsClaiming() {
-    UUID id = UUID.randomUUID();
-    WorkerBuilder worker = runtimeOf(id);
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      store.database.execute(
-          "UPDATE durable.worker SET incarnation = gen_random_uuid(), heartbeat_at = clock_timestamp() + interval '1 hour'");
-      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
-
-      UUID work = store.enqueue(definition);
-      assertThat(store.state(work)).isEqualTo("ready");
-      store.database.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
-
-      WorkerFixture.untilSucceeded(store, work); // the other one has missed its reports
     }
   }
 
@@ -333,14 +274,7 @@ class WorkerHealthTest {
         .orElseThrow();
   }
 
-  private WorkerBuilder runtimeOf(UUID id) {
-    return store
-        .builder()
-        .workerId(id)
-        .register(Body.executor(definition, WorkerFixture.succeeding()));
-  }
-
-  private WorkerBuilder runtime() {
+  private Worker.Builder runtime() {
     return store
         .builder(connections)
         .register(Body.executor(definition, WorkerFixture.succeeding()));

@@ -5,8 +5,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -28,7 +26,7 @@ class WorkerIdleTest {
 
   @Test
   void idleHost_remainsSoByItsHeartbeats() {
-    try (Worker host = runtime().options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(runtime()).start()) {
       WorkerFixture.untilIdle(store);
       String until = store.database.queryValue("SELECT max(idle_until) FROM durable.worker");
 
@@ -53,7 +51,7 @@ class WorkerIdleTest {
         """);
     try (CallerSession gate = CallerSession.open(store.database.superuser())) {
       gate.execute("SELECT pg_advisory_xact_lock(42)");
-      try (Worker host = runtime().options(lazy().build()).start()) {
+      try (Worker host = WorkerFixture.hourly(runtime()).start()) {
         Waits.untilWaiting(store.database, 1);
         UUID work = store.enqueue(definition);
         gate.commit();
@@ -67,10 +65,10 @@ class WorkerIdleTest {
   @Test
   void hostWithoutAFreePlace_isBusyUntilItHasOne() {
     WorkerFixture.Held held = new WorkerFixture.Held();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().concurrency(1).register(Body.executor(definition, held.executors()));
 
-    try (Worker host = worker.options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(worker).start()) {
       WorkerFixture.untilIdle(store);
       UUID first = store.enqueue(definition);
       UUID second = store.enqueue(definition);
@@ -87,7 +85,7 @@ class WorkerIdleTest {
   /** PostgreSQL commits transactions that notify one after the other. */
   @Test
   void hostThatIsNotifiedTooOften_doesWithoutForAWhile() {
-    try (Worker host = runtime().options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(runtime()).start()) {
       WorkerFixture.untilIdle(store);
 
       WorkerFixture.until(
@@ -104,7 +102,7 @@ class WorkerIdleTest {
 
   @Test
   void drainingHost_isNotNotified() {
-    try (Worker host = runtime().options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(runtime()).start()) {
       WorkerFixture.untilIdle(store);
       requestDrain("now()");
 
@@ -118,7 +116,7 @@ class WorkerIdleTest {
   /** Acceptance took the host for dead, and notified nothing. */
   @Test
   void workAcceptedWhileAReportWasHeldUp_isFoundAtOnce() throws Exception {
-    try (Worker host = runtime().options(lazy().build()).start();
+    try (Worker host = WorkerFixture.hourly(runtime()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
@@ -137,7 +135,7 @@ class WorkerIdleTest {
   /** A person who has the worker's row locked must not keep it from its Work. */
   @Test
   void lockedRow_holdsUpNoWork() throws Exception {
-    try (Worker host = runtime().options(WorkerFixture.quick().build()).start();
+    try (Worker host = WorkerFixture.quick(runtime()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
@@ -150,16 +148,11 @@ class WorkerIdleTest {
     }
   }
 
-  /** It polls no sooner than in an hour. */
-  private static HostOptions.Builder lazy() {
-    return WorkerFixture.quick().polling(WorkerFixture.NEVER, WorkerFixture.NEVER);
-  }
-
   private void requestDrain(String at) {
     store.database.execute("UPDATE durable.worker SET drain_requested_at = " + at);
   }
 
-  private WorkerBuilder runtime() {
+  private Worker.Builder runtime() {
     return store.worker(definition, WorkerFixture.succeeding());
   }
 }

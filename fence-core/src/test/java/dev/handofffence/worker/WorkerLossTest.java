@@ -9,7 +9,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
@@ -36,8 +35,8 @@ class WorkerLossTest {
 
   @Test
   void sessionsEndedByAnAdministrator_areReplaced() {
-    WorkerBuilder worker = runtime(store.database.runtime(), store.database.dispatcher());
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = runtime(store.database.runtime(), store.database.dispatcher());
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
       assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
     }
@@ -47,8 +46,8 @@ class WorkerLossTest {
   void pooledSessionsEndedByAnAdministrator_areReplaced() {
     try (HikariDataSource runtimePool = pool(DurableDatabase.RUNTIME, 8);
         HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER, 1)) {
-      WorkerBuilder worker = runtime(runtimePool, dispatcherPool);
-      try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Worker.Builder worker = runtime(runtimePool, dispatcherPool);
+      try (Worker host = WorkerFixture.quick(worker).start()) {
         assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
       }
     }
@@ -57,8 +56,8 @@ class WorkerLossTest {
   @Test
   void hostThatIsClosedDuringAnOutage_stopsAllTheSame() {
     GatedConnections connections = new GatedConnections(store.database.runtime(), name -> true);
-    WorkerBuilder worker = runtime(connections, store.database.dispatcher());
-    Worker host = worker.options(WorkerFixture.quick().build()).start();
+    Worker.Builder worker = runtime(connections, store.database.dispatcher());
+    Worker host = WorkerFixture.quick(worker).start();
     WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
     connections.refuseWith(new SQLException("down", "08006"));
     WorkerFixture.killSessions(store);
@@ -88,8 +87,8 @@ class WorkerLossTest {
             return getConnection();
           }
         };
-    WorkerBuilder worker = runtime(store.database.runtime(), dispatcher);
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = runtime(store.database.runtime(), dispatcher);
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
       broken.set(false);
       WorkerFixture.untilSucceeded(store, store.enqueue(definition));
@@ -99,8 +98,8 @@ class WorkerLossTest {
 
   @Test
   void readOnlyServer_isLeftForTheOneThatCanBeWritten() {
-    WorkerBuilder worker = runtime(store.database.runtime(), store.database.dispatcher());
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    Worker.Builder worker = runtime(store.database.runtime(), store.database.dispatcher());
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       setReadOnly("on"); // as after a failover, when the old primary has become a standby
       WorkerFixture.killSessions(store);
@@ -115,8 +114,8 @@ class WorkerLossTest {
   @Test
   void networkThatBreaks_isReconnected() {
     try (WireProxy proxy = store.database.proxy()) {
-      WorkerBuilder worker = runtime(proxy);
-      try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Worker.Builder worker = runtime(proxy);
+      try (Worker host = WorkerFixture.quick(worker).start()) {
         WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
         WireFault discovery =
             proxy.cut(WirePoint.before(sql -> sql.contains("recursive \"lane\"")));
@@ -133,8 +132,8 @@ class WorkerLossTest {
   @Test
   void halfOpenConnection_isGivenUpAfterABound() {
     try (WireProxy proxy = store.database.proxy()) {
-      WorkerBuilder worker = runtime(proxy);
-      try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+      Worker.Builder worker = runtime(proxy);
+      try (Worker host = WorkerFixture.quick(worker).start()) {
         WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
         try (WireFault silence =
             proxy.hold(WirePoint.after(sql -> sql.contains("recursive \"lane\"")))) {
@@ -154,13 +153,13 @@ class WorkerLossTest {
     assertThat(host.health().problem()).isEmpty();
   }
 
-  private WorkerBuilder runtime(WireProxy proxy) {
+  private Worker.Builder runtime(WireProxy proxy) {
     return runtime(
         store.database.through(proxy, DurableDatabase.RUNTIME),
         store.database.through(proxy, DurableDatabase.DISPATCHER));
   }
 
-  private WorkerBuilder runtime(DataSource worker, DataSource dispatcher) {
+  private Worker.Builder runtime(DataSource worker, DataSource dispatcher) {
     return store
         .builder(worker)
         .dispatcher(dispatcher)

@@ -17,8 +17,6 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.worker.DefaultWorker;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -68,11 +66,8 @@ class WorkerRestartTest {
   @Test
   void workers_comeBackAndNothingIsLostOrDoubled() {
     ApplicationSchema.create(database);
-    List<WorkerBuilder> workers = List.of(runtime(), runtime());
-    List<DefaultWorker> hosts =
-        workers.stream()
-            .map(worker -> worker.options(WorkerFixture.quick().build()).start())
-            .toList();
+    List<Worker.Builder> workers = List.of(runtime(), runtime());
+    List<Worker> hosts = workers.stream().map(worker -> worker.start()).toList();
     CompletableFuture<Void> load = Background.run(() -> enqueueAll());
 
     for (int restart = 1; restart <= RESTARTS; restart++) {
@@ -127,8 +122,8 @@ class WorkerRestartTest {
     return new Request("tenant-" + number % 5, SEND.request("key-" + number, "a note"));
   }
 
-  private WorkerBuilder runtime() {
-    return new WorkerBuilder(WorkQueue.of(database.runtime()))
+  private Worker.Builder runtime() {
+    return Worker.builder(WorkQueue.of(database.runtime()))
         .dispatcher(database.dispatcher())
         .concurrency(4)
         .register(Body.executor(SEND, this::execute));

@@ -7,8 +7,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.worker.DefaultWorker;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -42,9 +40,9 @@ class WorkerStopTest {
 
   @Test
   void drain_letsRunningAttemptsEndAndTakesNoMore() {
-    WorkerBuilder worker = runtime();
+    Worker.Builder worker = runtime();
     UUID running = store.enqueue(definition);
-    DefaultWorker host = startRunning(worker);
+    Worker host = startRunning(worker);
 
     assertThat(host.drain(SHORT)).isFalse();
     assertThat(host.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
@@ -63,11 +61,12 @@ class WorkerStopTest {
 
   @Test
   void stopNow_firesTheTokens() {
-    WorkerBuilder worker = runtime();
+    Worker.Builder worker = runtime();
     UUID work = store.enqueue(definition);
-    DefaultWorker host = startRunning(worker);
+    Worker host =
+        startRunning(worker.drainTimeout(Duration.ZERO).stopTimeout(WorkerFixture.PATIENCE));
 
-    assertThat(host.stopNow(WorkerFixture.PATIENCE)).isTrue();
+    assertThat(WorkerFixture.closesCleanly(host)).isTrue();
 
     assertThat(store.history(work)).endsWith("no_effect:stopped");
     assertStopped(host);
@@ -75,12 +74,12 @@ class WorkerStopTest {
 
   @Test
   void stopNow_abandonsAnAttemptThatIsDeafToItsToken() {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().register(Body.executor(definition, held.deafExecutors()));
     UUID work = store.enqueue(definition);
-    DefaultWorker host = startRunning(worker);
+    Worker host = startRunning(worker.drainTimeout(Duration.ZERO).stopTimeout(SHORT));
 
-    assertThat(host.stopNow(SHORT)).isFalse();
+    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
 
     WorkerFixture.untilState(host, WorkerHealth.State.STOPPED);
     assertThat(host.health().running()).isEqualTo(1);
@@ -90,9 +89,9 @@ class WorkerStopTest {
 
   @Test
   void close_drainsFirstAndThenStopsNow() {
-    WorkerBuilder worker = runtime();
+    Worker.Builder worker = runtime();
     UUID work = store.enqueue(definition);
-    DefaultWorker host = worker.options(WorkerFixture.quick().drainTimeout(SHORT).build()).start();
+    Worker host = WorkerFixture.quick(worker).drainTimeout(SHORT).start();
     WorkerFixture.until(() -> held.running.getCount() == 0);
 
     host.close();
@@ -104,9 +103,9 @@ class WorkerStopTest {
 
   @Test
   void close_keepsAnInterruptAndIsNotCutShortByIt() {
-    WorkerBuilder worker = runtime();
+    Worker.Builder worker = runtime();
     UUID work = store.enqueue(definition);
-    DefaultWorker host = startRunning(worker);
+    Worker host = startRunning(worker.drainTimeout(WorkerFixture.PATIENCE));
     CompletableFuture<Boolean> interrupted =
         Background.supply(
             () -> {
@@ -124,10 +123,8 @@ class WorkerStopTest {
   @Test
   void close_doesNotWaitForADataSourceThatHangs() {
     connections.hold();
-    DefaultWorker host =
-        runtime()
-            .options(WorkerFixture.quick().drainTimeout(SHORT).stopTimeout(Duration.ZERO).build())
-            .start();
+    Worker host =
+        WorkerFixture.quick(runtime()).drainTimeout(SHORT).stopTimeout(Duration.ZERO).start();
 
     host.close(); // the timeout of the test is the assertion
 
@@ -139,13 +136,10 @@ class WorkerStopTest {
   /** It once took as long as the pool let its callers wait. */
   @Test
   void close_ofAnIdleHost_doesNotWaitForItsPool() {
-    DefaultWorker host =
-        runtime()
-            .options(
-                WorkerFixture.quick()
-                    .drainTimeout(Duration.ofHours(1))
-                    .stopTimeout(Duration.ofHours(1))
-                    .build())
+    Worker host =
+        WorkerFixture.quick(runtime())
+            .drainTimeout(Duration.ofHours(1))
+            .stopTimeout(Duration.ofHours(1))
             .start();
     WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
     connections.hold();
@@ -159,9 +153,9 @@ class WorkerStopTest {
 
   @Test
   void drainRequestInTheTable_stopsClaimingUntilItIsTakenBack() {
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder().register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (DefaultWorker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       store.database.execute("UPDATE durable.worker SET drain_requested_at = clock_timestamp()");
       WorkerFixture.untilState(host, WorkerHealth.State.DRAINING);
@@ -181,12 +175,12 @@ class WorkerStopTest {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
-  private WorkerBuilder runtime() {
+  private Worker.Builder runtime() {
     return store.builder(connections).register(Body.executor(definition, held.executors()));
   }
 
-  private DefaultWorker startRunning(WorkerBuilder worker) {
-    DefaultWorker host = worker.options(WorkerFixture.quick().build()).start();
+  private Worker startRunning(Worker.Builder worker) {
+    Worker host = worker.start();
     WorkerFixture.until(() -> held.running.getCount() == 0);
     return host;
   }

@@ -8,8 +8,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.worker.HostOptions;
-import dev.handofffence.internal.worker.WorkerBuilder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -38,9 +36,9 @@ class WorkerWakeTest {
 
   @Test
   void notification_wakesAHostThatWouldNotLookForAnHour() {
-    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
 
-    try (Worker host = worker.options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(worker).start()) {
       for (int i = 0; i < 3; i++) {
         WorkerFixture.untilIdle(store);
         WorkerFixture.untilSucceeded(store, store.enqueue(definition));
@@ -53,14 +51,14 @@ class WorkerWakeTest {
   @Test
   void workThatIsTriedAgain_isFoundByAHostThatWouldNotLookForAnHour() {
     AtomicInteger attempts = new AtomicInteger();
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.worker(
             definition,
             work ->
                 attempts.incrementAndGet() < 3
                     ? WorkExit.retryBeforeEffect("later")
                     : WorkExit.succeeded("sent"));
-    try (Worker host = worker.options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(worker).start()) {
       WorkerFixture.untilIdle(store);
       WorkerFixture.untilSucceeded(store, store.enqueue(definition));
       WorkerFixture.untilHealthy(host);
@@ -69,9 +67,9 @@ class WorkerWakeTest {
 
   @Test
   void notification_comesFromTheCallersCommit() throws SQLException {
-    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
 
-    try (Worker host = worker.options(lazy().build()).start();
+    try (Worker host = WorkerFixture.hourly(worker).start();
         Connection caller = store.database.runtime().getConnection()) {
       WorkerFixture.untilIdle(store);
       caller.setAutoCommit(false);
@@ -93,9 +91,9 @@ class WorkerWakeTest {
 
       store.database.execute(
           """
-          INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, idle_until)
-          VALUES (gen_random_uuid(), gen_random_uuid(), 'gone', gen_random_uuid(), now() - interval '1 second'),
-                 (gen_random_uuid(), gen_random_uuid(), 'busy', gen_random_uuid(), NULL)
+          INSERT INTO durable.worker (worker_id, display_name, epoch, idle_until)
+          VALUES (gen_random_uuid(), 'gone', gen_random_uuid(), now() - interval '1 second'),
+                 (gen_random_uuid(), 'busy', gen_random_uuid(), NULL)
           """);
       store.enqueue(definition);
       assertThat(notifications(listener)).as("no idle host").isEmpty();
@@ -115,10 +113,10 @@ class WorkerWakeTest {
   void hostThatHasLostItsListener_takesNothingUntilItHasOneAgain() {
     GatedConnections connections =
         new GatedConnections(store.database.runtime(), name -> name.contains("presence"));
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder(connections).register(Body.executor(definition, WorkerFixture.succeeding()));
 
-    try (Worker host = worker.options(WorkerFixture.quick().build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).start()) {
       WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
@@ -138,10 +136,10 @@ class WorkerWakeTest {
   void lostListener_doesNotLoseWhatWasAcceptedMeanwhile() {
     GatedConnections connections =
         new GatedConnections(store.database.runtime(), name -> name.contains("presence"));
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store.builder(connections).register(Body.executor(definition, WorkerFixture.succeeding()));
 
-    try (Worker host = worker.options(lazy().build()).start()) {
+    try (Worker host = WorkerFixture.hourly(worker).start()) {
       WorkerFixture.untilIdle(store);
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
@@ -155,20 +153,15 @@ class WorkerWakeTest {
 
   @Test
   void hostThatDoesNotListen_polls() {
-    WorkerBuilder worker = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
 
-    try (Worker host = worker.options(WorkerFixture.quick().listens(false).build()).start()) {
+    try (Worker host = WorkerFixture.quick(worker).useNotifications(false).start()) {
       WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
       WorkerFixture.untilSucceeded(store, store.enqueue(definition));
       assertThat(store.database.queryValue(LISTENERS)).isEqualTo("0");
       assertThat(store.database.queryValue("SELECT count(idle_until) FROM durable.worker"))
           .isEqualTo("0");
     }
-  }
-
-  /** Looks a few times while it is new, and then for an hour no more. */
-  private static HostOptions.Builder lazy() {
-    return WorkerFixture.quick().polling(WorkerFixture.NEVER, WorkerFixture.NEVER);
   }
 
   /** Again when it is just reporting: its session shows another statement then. */

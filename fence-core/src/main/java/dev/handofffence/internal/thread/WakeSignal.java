@@ -1,25 +1,27 @@
 package dev.handofffence.internal.thread;
 
-/** Ends one thread's pause; a ring while no thread waits ends the next pause. Thread-safe. */
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/** Wakes one waiting thread. A signal sent while it is not waiting ends its next wait. */
 public final class WakeSignal {
 
-  private boolean rung;
+  private final Semaphore signals = new Semaphore(0);
 
-  public synchronized void signal() {
-    rung = true;
-    notifyAll();
+  public void signal() {
+    if (signals.availablePermits() == 0) {
+      signals.release();
+    }
   }
 
-  /** Returns after so long, or when it is rung; says whether it was. */
-  public synchronized boolean await(long nanos) {
-    long until = System.nanoTime() + nanos;
-    long left = nanos;
-    while (!rung && left > 0) {
-      Threads.await(this, left);
-      left = until - System.nanoTime();
+  /** Waits for a signal, an interrupt or the timeout. A positive timeout is at least 1 ms. */
+  public void await(long nanos) {
+    try {
+      if (signals.tryAcquire(nanos <= 0 ? 0 : Math.max(1_000_000, nanos), TimeUnit.NANOSECONDS)) {
+        signals.drainPermits();
+      }
+    } catch (InterruptedException e) {
+      // The library owns this thread. Restoring the flag would make its loop spin.
     }
-    boolean wasRung = rung;
-    rung = false;
-    return wasRung;
   }
 }

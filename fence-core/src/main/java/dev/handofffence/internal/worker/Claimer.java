@@ -67,7 +67,7 @@ final class Claimer {
    * @param turns whose turn it is; no other thread uses it meanwhile
    */
   Claimer(Engine engine, FairScheduler turns) {
-    RuntimeOptions options = engine.parts().options();
+    WorkerConfig options = engine.parts().options();
     this.engine = engine;
     this.turns = turns;
     this.attempts = engine.parts().attempts();

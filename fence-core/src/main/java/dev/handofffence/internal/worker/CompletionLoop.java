@@ -69,7 +69,7 @@ final class CompletionLoop {
    */
   CompletionLoop(
       WorkerContext parts, BooleanSupplier mayTell, Executor listeners, Duration patience) {
-    RuntimeOptions options = parts.options();
+    WorkerConfig options = parts.options();
     this.parts = parts;
     this.notices = new CompletionEvents(options.store(), options.contracts().told());
     this.dispatcher = new StoreConnection(options.dispatcherDataSource());
@@ -224,6 +224,7 @@ final class CompletionLoop {
   private <P, R> boolean tell(CompletionEvent notice, Registration<P, R> contract) {
     return parts
         .options()
+        .queue()
         .transactions()
         .inNewTransaction(
             tx -> {

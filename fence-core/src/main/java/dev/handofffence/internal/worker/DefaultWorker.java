@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Takes Work until it is stopped, on threads of its own. */
-public final class DefaultWorker implements Worker {
+final class DefaultWorker implements Worker {
 
   private static final Logger LOG = LoggerFactory.getLogger(DefaultWorker.class);
 
@@ -40,7 +40,7 @@ public final class DefaultWorker implements Worker {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private final WorkerContext parts;
-  private final HostOptions options;
+  private final WorkerConfig options;
   private final Engine engine;
   private final Claimer taker;
   private final Loop loop;
@@ -59,28 +59,28 @@ public final class DefaultWorker implements Worker {
   private volatile boolean gaveUp;
   private boolean drains;
 
-  private DefaultWorker(WorkerContext parts, HostOptions options) {
+  private DefaultWorker(WorkerContext parts) {
     this.parts = parts;
-    this.options = options;
+    this.options = parts.options();
     this.engine = new Engine(parts, true, this::tellOfEnds, this::wake);
     this.taker = new Claimer(engine, new FairScheduler(System::nanoTime));
     this.loop = new Loop("host", "Taking Work", this::step, engine::endTaking);
-    this.presence = new Heartbeat(parts.options(), options, this::hasNothingToDo, this::wake);
+    this.presence = new Heartbeat(options, this::hasNothingToDo, this::wake);
     this.reconciling = new ReconciliationLoop(parts, this::mayTake, stop.token());
     this.notices =
         new CompletionLoop(
             parts,
             () -> mayTake() && !isDraining(),
             Threads.pool("listener"),
-            options.staleAfter());
+            options.stallThreshold());
     this.polling =
-        new Backoff(options.fastestPoll(), options.slowestPoll(), new SplittableRandom());
+        new Backoff(options.minPollInterval(), options.maxPollInterval(), new SplittableRandom());
   }
 
   /** Starts the threads; they connect by themselves. */
-  static DefaultWorker start(WorkerContext parts, HostOptions options) {
+  static DefaultWorker start(WorkerContext parts) {
     PoolSize.check(parts.options());
-    DefaultWorker host = new DefaultWorker(parts, options);
+    DefaultWorker host = new DefaultWorker(parts);
     host.presence.loop().start();
     host.loop.start();
     host.reconciling.start();
@@ -197,7 +197,7 @@ public final class DefaultWorker implements Worker {
   }
 
   private long staleNanos() {
-    return options.staleAfter().toNanos();
+    return options.stallThreshold().toNanos();
   }
 
   private static Standstill stale(String observed) {
@@ -233,7 +233,7 @@ public final class DefaultWorker implements Worker {
         : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, parts.attempts().describe(stuck)));
   }
 
-  boolean hasStopped() {
+  private boolean hasStopped() {
     return ended.getCount() == 0;
   }
 
@@ -248,7 +248,7 @@ public final class DefaultWorker implements Worker {
   }
 
   /** Fires the tokens of what runs, and waits for its end; returns whether it came in time. */
-  public boolean stopNow(Duration patience) {
+  private void stopNow(Duration patience) {
     synchronized (this) {
       long at = System.nanoTime() + patience.toNanos();
       givesUpAt = at - givesUpAt < 0 ? at : givesUpAt;
@@ -256,7 +256,7 @@ public final class DefaultWorker implements Worker {
     beginToDrain();
     engine.cancelAll();
     parts.signals().execute(stop::cancel);
-    return awaitEnd(patience.plus(GRACE).plus(GRACE));
+    awaitEnd(patience.plus(GRACE).plus(GRACE));
   }
 
   @Override

@@ -46,7 +46,7 @@ final class Engine {
    * @param onReady runs when an attempt has ended and its Work is ready again, now or later
    */
   Engine(WorkerContext parts, boolean isOfAHost, Runnable onNotice, Runnable onReady) {
-    RuntimeOptions options = parts.options();
+    WorkerConfig options = parts.options();
     this.parts = parts;
     this.isOfAHost = isOfAHost;
     this.onNotice = onNotice;

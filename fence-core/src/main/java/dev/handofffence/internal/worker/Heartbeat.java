@@ -1,9 +1,7 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.Problem;
 import dev.handofffence.internal.admin.RoleInspection;
 import dev.handofffence.internal.jdbc.StoreConnection;
-import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -11,7 +9,6 @@ import dev.handofffence.internal.store.WakeSql;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +33,7 @@ final class Heartbeat {
   private final StoreIdentity store;
   private final StoreConnection connection;
   private final WorkerSql.Self self;
-  private final HostOptions options;
+  private final WorkerConfig options;
   private final BooleanSupplier hasNothingToDo;
   private final Runnable onNews;
   private final NotificationLimit limit = new NotificationLimit(System::nanoTime);
@@ -61,19 +58,14 @@ final class Heartbeat {
    * @param hasNothingToDo whether the worker should be notified of new Work
    * @param onNews runs on the thread when there may be Work, or something has changed
    */
-  Heartbeat(
-      RuntimeOptions runtime,
-      HostOptions options,
-      BooleanSupplier hasNothingToDo,
-      Runnable onNews) {
-    this.store = runtime.store();
-    this.connection = new StoreConnection(runtime.runtimeDataSource());
+  Heartbeat(WorkerConfig options, BooleanSupplier hasNothingToDo, Runnable onNews) {
+    this.store = options.store();
+    this.connection = new StoreConnection(options.runtimeDataSource());
     this.self =
         new WorkerSql.Self(
-            runtime.workerId(),
-            UUID.randomUUID(),
-            options.displayName(),
-            options.heartbeat().multipliedBy(LIFE_IN_HEARTBEATS));
+            options.workerId(),
+            options.name(),
+            options.heartbeatInterval().multipliedBy(LIFE_IN_HEARTBEATS));
     this.options = options;
     this.hasNothingToDo = hasNothingToDo;
     this.onNews = onNews;
@@ -93,7 +85,8 @@ final class Heartbeat {
   }
 
   private long step() throws SQLException {
-    boolean notify = options.listens() && hasNothingToDo.getAsBoolean() && !limit.isExceeded();
+    boolean notify =
+        options.useNotifications() && hasNothingToDo.getAsBoolean() && !limit.isExceeded();
     if (!connection.isOpen()) {
       isNotified = false; // a new session has heard nothing
       reportAt = System.nanoTime();
@@ -101,7 +94,7 @@ final class Heartbeat {
     if (notify != isNotified || reportAt - System.nanoTime() <= 0) {
       report(notify);
     }
-    if (!options.listens()) {
+    if (!options.useNotifications()) {
       return Math.min(SLICE.toNanos(), reportAt - System.nanoTime());
     }
     int heard = connection.inOneRoundTrip(c -> WakeSql.await(c, SLICE));
@@ -115,13 +108,12 @@ final class Heartbeat {
   private void report(boolean notify) throws SQLException {
     long sentAt = System.nanoTime();
     WorkerSql.Answer answer =
-        connection.inOneRoundTrip(c -> WorkerSql.report(c, store, self, notify, options.listens()));
+        connection.inOneRoundTrip(
+            c -> WorkerSql.report(c, store, self, notify, options.useNotifications()));
     StoreCheck.require(answer.store(), store);
-    if (!answer.registered()) {
-      registered = false;
-      throw new UnusableStoreException(Problem.WORKER_IDENTITY_CONFLICT);
-    }
-    reportAt = System.nanoTime() + options.heartbeat().toNanos(); // a refusal is asked about again
+
+    reportAt =
+        System.nanoTime() + options.heartbeatInterval().toNanos(); // a refusal is asked about again
     boolean wasNotified = isNotified && System.nanoTime() - reportedAt < self.life().toNanos();
     boolean isNews =
         !registered || drainRequested != answer.drainRequested() || (notify && !wasNotified);

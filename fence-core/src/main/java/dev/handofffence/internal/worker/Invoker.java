@@ -16,6 +16,7 @@ import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
@@ -40,16 +41,16 @@ final class Invoker {
   private final Events events;
   private final int maxResultBytes;
 
-  Invoker(RuntimeOptions options, Events events) {
+  Invoker(WorkerConfig options, Events events) {
     this.binder =
         InvocationBinder.open(
             MethodHandles.lookup(),
             options.store(),
-            options.fences(),
+            options.queue().fences(),
             new StoreTransactionOutcomes(options.runtimeDataSource(), options.store()));
-    this.transactions = options.transactions();
+    this.transactions = options.queue().transactions();
     this.events = events;
-    this.maxResultBytes = options.acceptance().maxPayloadBytes();
+    this.maxResultBytes = EnqueueLimits.standard().maxPayloadBytes();
   }
 
   /** Runs the attempt's executor and says how it ended. Throws nothing. */

@@ -30,7 +30,7 @@ final class PoolSize {
    *
    * @throws FenceException DUR100 when the host would keep all connections and could run nothing
    */
-  static void check(RuntimeOptions options) {
+  static void check(WorkerConfig options) {
     OptionalInt size = of(options.runtimeDataSource());
     int kept = kept(options);
     int wanted = kept + options.concurrency();
@@ -50,7 +50,7 @@ final class PoolSize {
     }
   }
 
-  private static int kept(RuntimeOptions options) {
+  private static int kept(WorkerConfig options) {
     boolean isShared = options.runtimeDataSource() == options.dispatcherDataSource();
     return isShared ? OF_A_HOST + 1 : OF_A_HOST;
   }
@@ -59,7 +59,7 @@ final class PoolSize {
    * Returns how many listeners of ends may hang at a time: each keeps a connection, and half of
    * those that the host leaves are for executors.
    */
-  static int forListeners(RuntimeOptions options, int most) {
+  static int forListeners(WorkerConfig options, int most) {
     OptionalInt size = of(options.runtimeDataSource());
     return size.isEmpty()
         ? most

@@ -29,13 +29,13 @@ final class ReconcilerCall {
   private final ReconciliationWriter answers;
   private final AmbiguousWork work;
   private final Registration<?, ?> contract;
-  private final ReconciliationTally tally;
+  private final RunStats tally;
 
   ReconcilerCall(
       ReconciliationWriter answers,
       AmbiguousWork work,
       Registration<?, ?> contract,
-      ReconciliationTally tally) {
+      RunStats tally) {
     this.answers = answers;
     this.work = work;
     this.contract = contract;
@@ -44,7 +44,7 @@ final class ReconcilerCall {
 
   /** Asks and records. Throws nothing. */
   void run(CancellationToken cancellation) {
-    tally.asked();
+    tally.recordReconcilerCall();
     try {
       decide(contract, cancellation);
     } catch (InterruptedException e) {
@@ -59,12 +59,12 @@ final class ReconcilerCall {
       throws Exception {
     Evidence<R> answer = ask(asked, cancellation);
     if (answer == null || answer.isUnknown()) {
-      tally.undecided();
+
       return;
     }
     Set<Problem> refused = answers.record(work, asked.definition(), answer).refused().keySet();
     if (refused.isEmpty()) {
-      tally.decided(answer.isApplied());
+      tally.recordReconciled();
     } else {
       failed(refused.iterator().next().code());
     }
@@ -101,6 +101,5 @@ final class ReconcilerCall {
 
   private void failed(String why) {
     LOG.warn("Work {} stays suspended, reconciling it failed: {}", work.workId(), why);
-    tally.undecided();
   }
 }

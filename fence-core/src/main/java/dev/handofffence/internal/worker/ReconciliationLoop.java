@@ -15,7 +15,8 @@ import java.util.function.BooleanSupplier;
  */
 final class ReconciliationLoop {
 
-  private static final RunLimits PASS = new RunLimits(1_000, Duration.ofSeconds(10));
+  private static final int MAX_JOBS = 1_000;
+  private static final Duration MAX_TIME = Duration.ofSeconds(10);
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -23,7 +24,7 @@ final class ReconciliationLoop {
   private final Reconciliations store;
   private final BooleanSupplier mayAsk;
   private final CancellationToken stop;
-  private final OpenCount open = new OpenCount();
+  private final RunStats tally = new RunStats();
   private final Loop loop = new Loop("reconciler", "Reconciling Work", this::step, () -> {});
   private final Backoff polling =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15), new SplittableRandom());
@@ -48,16 +49,16 @@ final class ReconciliationLoop {
 
   /** Counts the reconcilers that have not returned. */
   OpenCount open() {
-    return open;
+    return tally.open();
   }
 
   private long step() throws SQLException {
     if (!mayAsk.getAsBoolean()) {
       return SECOND;
     }
-    ReconciliationRun run = new ReconciliationRun(parts, store, PASS, stop, mayAsk, open);
-    run.start();
-    if (run.tally().result().asked() > 0) {
+    int callsBefore = tally.reconcilerCalls();
+    new ReconciliationRun(parts, store, stop, mayAsk, tally).start(MAX_JOBS, MAX_TIME);
+    if (tally.reconcilerCalls() != callsBefore) {
       polling.reset();
     }
     return polling.next();

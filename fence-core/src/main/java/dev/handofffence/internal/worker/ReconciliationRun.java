@@ -8,6 +8,7 @@ import dev.handofffence.internal.operator.ReconciliationWriter;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.operator.Reconciliations.Due;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -33,11 +34,11 @@ final class ReconciliationRun {
   private final Reconciliations store;
   private final CancellationToken cancellation;
   private final BooleanSupplier mayAsk;
-  private final OpenCount open;
+
   private final ReconciliationWriter answers;
   private final Set<Due> tried = new HashSet<>();
-  private final ReconciliationTally tally = new ReconciliationTally();
-  private final long endsAt;
+  private final RunStats tally;
+  private long endsAt;
   private int left;
 
   /**
@@ -46,29 +47,28 @@ final class ReconciliationRun {
    * @param store remembers which scope's turn it is
    * @param cancellation ends the pass and fires the tokens of the reconcilers
    * @param mayAsk ends the pass alone, when it says false
-   * @param open counts the reconcilers that have not returned
+   * @param tally counts the reconcilers that have not returned
    */
   ReconciliationRun(
       WorkerContext parts,
       Reconciliations store,
-      RunLimits pass,
       CancellationToken cancellation,
       BooleanSupplier mayAsk,
-      OpenCount open) {
+      RunStats tally) {
     this.parts = parts;
     this.store = store;
     this.cancellation = cancellation;
     this.mayAsk = mayAsk;
-    this.open = open;
+    this.tally = tally;
     this.answers =
         new ReconciliationWriter(parts.options().store(), parts.options().runtimeDataSource());
-    this.endsAt = System.nanoTime() + pass.timeBudget().toNanos();
-    this.left = pass.maxItems();
   }
 
   /** Asks about what is due; answers may come later. */
-  void start() throws SQLException {
-    RuntimeOptions options = parts.options();
+  void start(int maxJobs, Duration maxTime) throws SQLException {
+    left = maxJobs;
+    endsAt = System.nanoTime() + maxTime.toNanos();
+    WorkerConfig options = parts.options();
     try (StoreConnection dispatcher = new StoreConnection(options.dispatcherDataSource());
         StoreConnection runtime = new StoreConnection(options.runtimeDataSource())) {
       boolean found = true;
@@ -76,10 +76,6 @@ final class ReconciliationRun {
         found = round(dispatcher, runtime);
       }
     }
-  }
-
-  ReconciliationTally tally() {
-    return tally;
   }
 
   /** Returns whether anything was found that this pass had not tried. */
@@ -123,7 +119,7 @@ final class ReconciliationRun {
         parts.options().contracts().find(work.contractName(), work.contractVersion());
     if (contract != null) {
       left--;
-      open.begin();
+      tally.open().begin();
       parts.questions().begin(work.workId(), contract.definition().leaseDuration().toNanos());
       execute(work, new ReconcilerCall(answers, work, contract, tally));
     }
@@ -155,7 +151,7 @@ final class ReconciliationRun {
 
   private void end(AmbiguousWork work) {
     parts.questions().end(work.workId());
-    open.end();
+    tally.open().end();
   }
 
   private boolean goesOn() {

@@ -2,17 +2,20 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.worker.RunResult;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Counts what one host or one pass has taken, and how it ended. Thread-safe. */
-final class RunStats {
+final class RunStats implements RunResult {
 
   private final Map<NextState, Integer> ends = new EnumMap<>(NextState.class);
   private int taken;
   private int invoked;
+  private int reconcilerCalls;
+  private int reconciled;
   private final OpenCount open = new OpenCount();
   private boolean drains;
   private @Nullable Problem stoppedBy;
@@ -71,7 +74,8 @@ final class RunStats {
     return stoppedBy != null;
   }
 
-  synchronized int allTaken() {
+  @Override
+  public synchronized int claimed() {
     return taken;
   }
 
@@ -80,16 +84,58 @@ final class RunStats {
     return open;
   }
 
-  synchronized RunCounts result() {
-    return new RunCounts(
-        taken,
-        invoked,
-        count(NextState.SUCCEEDED),
-        count(NextState.READY),
-        count(NextState.SUSPENDED),
-        count(NextState.FAILED) + count(NextState.CANCELED),
-        count(NextState.LATE),
-        Optional.ofNullable(stoppedBy));
+  synchronized void recordReconcilerCall() {
+    reconcilerCalls++;
+  }
+
+  synchronized void recordReconciled() {
+    reconciled++;
+  }
+
+  @Override
+  public synchronized int attempts() {
+    return invoked;
+  }
+
+  @Override
+  public synchronized int succeeded() {
+    return count(NextState.SUCCEEDED);
+  }
+
+  @Override
+  public synchronized int finished() {
+    return succeeded() + count(NextState.FAILED) + count(NextState.CANCELED);
+  }
+
+  @Override
+  public synchronized int retried() {
+    return count(NextState.READY);
+  }
+
+  @Override
+  public synchronized int suspended() {
+    return count(NextState.SUSPENDED);
+  }
+
+  @Override
+  public synchronized int reconcilerCalls() {
+    return reconcilerCalls;
+  }
+
+  @Override
+  public synchronized int reconciled() {
+    return reconciled;
+  }
+
+  @Override
+  public synchronized Optional<Problem> stoppedBy() {
+    return Optional.ofNullable(stoppedBy);
+  }
+
+  @Override
+  public synchronized String toString() {
+    return "RunResult[claimed=%d, attempts=%d, outcomes=%s, reconciled=%d, stoppedBy=%s]"
+        .formatted(taken, invoked, ends, reconciled, stoppedBy);
   }
 
   private int count(NextState next) {

@@ -19,7 +19,7 @@ import org.jooq.DSLContext;
 /** One attempt, as its executor sees it. */
 final class RunningWork<P, R> implements WorkContext<P, R> {
 
-  private final Attempt attempt;
+  final Attempt attempt;
   private final P payload;
   private final Invocation invocation;
   private final GuardedSend.Attempt sending;

@@ -8,8 +8,6 @@ import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.worker.Claimer.Found;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,19 +32,24 @@ final class SingleRun {
     this.parts = parts;
   }
 
-  RunCounts run(RunLimits pass) {
-    return run(pass, CancellationToken.none());
+  RunStats run(int maxJobs, Duration maxTime, CancellationToken cancellation) {
+    RunStats tally = runAttempts(maxJobs, maxTime, cancellation);
+    if (!tally.isStopped() && parts.options().contracts().hasReconcilers()) {
+      reconcile(maxJobs, maxTime, cancellation, tally);
+    }
+    if (!tally.isStopped()) {
+      runCompletionCallbacks(maxTime, cancellation, tally);
+    }
+    return tally;
   }
 
-  RunCounts run(RunLimits pass, CancellationToken cancellation) {
-    Objects.requireNonNull(pass, "pass");
-    Objects.requireNonNull(cancellation, "cancellation");
+  private RunStats runAttempts(int maxJobs, Duration maxTime, CancellationToken cancellation) {
     FairScheduler last = turns.getAndSet(null);
     FairScheduler own = last == null ? new FairScheduler(System::nanoTime) : last;
     Engine engine = new Engine(parts, false, () -> {}, () -> {});
     CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
     try {
-      takeAll(new Claimer(engine, own), engine, pass, cancellation);
+      takeAll(new Claimer(engine, own), engine, maxJobs, maxTime, cancellation);
     } catch (SQLException | UnusableStoreException e) {
       engine.tally().stopped(problemOf("A pass of the pump", e));
     } finally {
@@ -56,18 +59,18 @@ final class SingleRun {
       engine.endTaking();
       engine.stop(LONGEST_END);
     }
-    return engine.tally().result();
+    return engine.tally();
   }
 
   private static void takeAll(
-      Claimer taker, Engine engine, RunLimits pass, CancellationToken cancellation)
+      Claimer taker, Engine engine, int maxJobs, Duration maxTime, CancellationToken cancellation)
       throws SQLException {
-    long endsAt = System.nanoTime() + pass.timeBudget().toNanos();
+    long endsAt = System.nanoTime() + maxTime.toNanos();
     engine.open();
     Found found = Found.WORK;
-    for (int left = pass.maxItems();
+    for (int left = maxJobs;
         left > 0 && found != Found.NOTHING && goesOn(engine, cancellation, endsAt);
-        left = pass.maxItems() - engine.tally().allTaken()) {
+        left = maxJobs - engine.tally().claimed()) {
       found = taker.claim(left);
       if (found == Found.NO_ROOM) {
         taker.awaitRoom();
@@ -82,44 +85,31 @@ final class SingleRun {
         && endsAt - System.nanoTime() > 0;
   }
 
-  ReconciliationResult reconcile(RunLimits pass) {
-    return reconcile(pass, CancellationToken.none());
-  }
-
-  ReconciliationResult reconcile(RunLimits pass, CancellationToken cancellation) {
-    Objects.requireNonNull(pass, "pass");
-    Objects.requireNonNull(cancellation, "cancellation");
-    OpenCount open = new OpenCount();
-    ReconciliationRun run =
-        new ReconciliationRun(parts, parts.reconciliations(), pass, cancellation, () -> true, open);
+  private void reconcile(
+      int maxJobs, Duration maxTime, CancellationToken cancellation, RunStats tally) {
     try {
-      run.start();
+      new ReconciliationRun(parts, parts.reconciliations(), cancellation, () -> true, tally)
+          .start(maxJobs, maxTime);
     } catch (SQLException | UnusableStoreException e) {
-      run.tally().stopped(problemOf("A pass over suspended Work", e));
+      tally.stopped(problemOf("Reconciliation", e));
     } finally {
-      open.awaitNone();
+      tally.open().awaitNone();
     }
-    return run.tally().result();
   }
 
-  /**
-   * Asks reconcilers and tells of ends.
-   *
-   * @return why that stopped; empty when it did not
-   */
-  Optional<Problem> settleRest(RunLimits limits) {
-    Optional<Problem> problem = reconcile(limits, CancellationToken.none()).stoppedBy();
-    if (problem.isPresent()) {
-      return problem;
-    }
-    long endsAt = System.nanoTime() + limits.timeBudget().toNanos();
+  private void runCompletionCallbacks(
+      Duration maxTime, CancellationToken cancellation, RunStats tally) {
+    long endsAt = System.nanoTime() + maxTime.toNanos();
     CompletionLoop notices =
-        new CompletionLoop(parts, () -> endsAt - System.nanoTime() > 0, Runnable::run, FOREVER);
+        new CompletionLoop(
+            parts,
+            () -> !cancellation.isCancelled() && endsAt - System.nanoTime() > 0,
+            Runnable::run,
+            FOREVER);
     try {
       notices.tellRest();
-      return Optional.empty();
     } catch (SQLException | UnusableStoreException e) {
-      return Optional.of(problemOf("Telling of ends", e));
+      tally.stopped(problemOf("Running completion callbacks", e));
     } finally {
       notices.end();
     }

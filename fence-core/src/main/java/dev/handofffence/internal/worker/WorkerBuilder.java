@@ -1,20 +1,18 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.QueueContext;
 import dev.handofffence.internal.queue.StoreQueue;
+import dev.handofffence.internal.thread.Threads;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import javax.sql.DataSource;
@@ -24,178 +22,167 @@ import org.jspecify.annotations.Nullable;
 public final class WorkerBuilder implements Worker.Builder {
 
   private static final int PLACES_PER_PROCESSOR = 4;
-  private static final int MOST_PLACES = 1_000;
+  private static final int MAX_CONCURRENCY = 1_000;
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration DAY = Duration.ofDays(1);
 
   private final QueueContext core;
   private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
-  private HostOptions options = HostOptions.standard();
   private DataSource dispatcher;
-  private @Nullable UUID workerId;
   private int concurrency;
-  private @Nullable Executor executor;
-  private @Nullable SingleRun pass;
+  private @Nullable Executor threadPool;
+  private String name = "process " + ProcessHandle.current().pid();
+  private Duration minPollInterval = Duration.ofMillis(20);
+  private Duration maxPollInterval = Duration.ofSeconds(2);
+  private boolean useNotifications = true;
+  private Duration heartbeatInterval = Duration.ofSeconds(5);
+  private Duration stallThreshold = Duration.ofSeconds(60);
+  private Duration drainTimeout = Duration.ofSeconds(30);
+  private Duration stopTimeout = Duration.ofSeconds(10);
+  private @Nullable SingleRun singleRun;
 
   public WorkerBuilder(WorkQueue queue) {
     if (!(queue instanceof StoreQueue ours)) {
-      throw invalid("a queue that WorkQueue.of did not make");
+      throw Arguments.invalid("a queue that WorkQueue.of did not make");
     }
     this.core = ours.context();
     this.dispatcher = core.database();
     int wanted = PLACES_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
-    this.concurrency = PoolSize.fitting(core.database(), Math.min(MOST_PLACES, wanted));
+    this.concurrency = PoolSize.fitting(core.database(), Math.min(MAX_CONCURRENCY, wanted));
   }
 
   @Override
-  public WorkerBuilder register(WorkExecutor<?, ?>... executors) {
-    for (WorkExecutor<?, ?> each : executors) {
-      add(Registration.of(each));
+  public Worker.Builder register(WorkExecutor<?, ?>... executors) {
+    for (WorkExecutor<?, ?> executor : executors) {
+      add(Registration.of(executor));
     }
-    return this;
+    return changed();
   }
 
   private void add(Registration<?, ?> contract) {
+    String contractName = contract.definition().name();
     if (contract.definition().notifiesOnCompletion() && contract.listener() == null) {
-      throw invalid(
-          "the executor of "
-              + contract.definition()
-              + " is no WorkCompletionHandler, but the contract says notifyOnCompletion");
+      throw Arguments.invalid(
+          "contract %s uses notifyOnCompletion(), so its executor must implement WorkCompletionHandler"
+              .formatted(contractName));
     }
-    if (contracts.putIfAbsent(contract.definition().name(), contract) != null) {
-      throw invalid("the contract " + contract.definition().name() + " has two executors");
+    if (contracts.putIfAbsent(contractName, contract) != null) {
+      throw Arguments.invalid("contract " + contractName + " has two executors; register only one");
     }
-    forgetPass();
   }
 
   @Override
-  public WorkerBuilder concurrency(int attempts) {
-    if (attempts < 1 || attempts > MOST_PLACES) {
-      throw invalid("concurrency is " + attempts + "; allowed are 1 to " + MOST_PLACES);
+  public Worker.Builder concurrency(int concurrency) {
+    this.concurrency = Arguments.between("concurrency", concurrency, 1, MAX_CONCURRENCY);
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder threadPool(Executor threadPool) {
+    this.threadPool = Objects.requireNonNull(threadPool, "threadPool");
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder dispatcher(DataSource dispatcher) {
+    this.dispatcher = Objects.requireNonNull(dispatcher, "dispatcher");
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder name(String name) {
+    this.name = Arguments.length("name", name, 1, 200);
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder pollInterval(Duration min, Duration max) {
+    Arguments.between("pollInterval min", min, Duration.ofMillis(1), HOUR);
+    Arguments.between("pollInterval max", max, min, HOUR);
+    this.minPollInterval = min;
+    this.maxPollInterval = max;
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder useNotifications(boolean enabled) {
+    this.useNotifications = enabled;
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder heartbeatInterval(Duration interval) {
+    this.heartbeatInterval =
+        Arguments.between(
+            "heartbeatInterval", interval, Duration.ofMillis(100), Duration.ofMinutes(5));
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder stallThreshold(Duration threshold) {
+    this.stallThreshold =
+        Arguments.between("stallThreshold", threshold, Duration.ofMillis(100), DAY);
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder drainTimeout(Duration timeout) {
+    this.drainTimeout = Arguments.between("drainTimeout", timeout, Duration.ZERO, DAY);
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder stopTimeout(Duration timeout) {
+    this.stopTimeout = Arguments.between("stopTimeout", timeout, Duration.ZERO, DAY);
+    return changed();
+  }
+
+  @Override
+  public Worker start() {
+    return DefaultWorker.start(parts());
+  }
+
+  @Override
+  public RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation) {
+    Arguments.between("maxJobs", maxJobs, 1, 10_000);
+    Arguments.between("maxTime", maxTime, Duration.ofNanos(1), Duration.ofDays(366));
+    Objects.requireNonNull(cancellation, "cancellation");
+    return singleRun().run(maxJobs, maxTime, cancellation);
+  }
+
+  /** Runs share their slots and round-robin position until a setting changes. */
+  private synchronized SingleRun singleRun() {
+    if (singleRun == null) {
+      singleRun = new SingleRun(parts());
     }
-    this.concurrency = attempts;
-    forgetPass();
+    return singleRun;
+  }
+
+  private synchronized Worker.Builder changed() {
+    singleRun = null;
     return this;
-  }
-
-  @Override
-  public WorkerBuilder threadPool(Executor threads) {
-    this.executor = Objects.requireNonNull(threads, "threads");
-    forgetPass();
-    return this;
-  }
-
-  @Override
-  public WorkerBuilder dispatcher(DataSource login) {
-    this.dispatcher = Objects.requireNonNull(login, "login");
-    forgetPass();
-    return this;
-  }
-
-  @Override
-  public WorkerBuilder name(String name) {
-    return options(options.toBuilder().displayName(name).build());
-  }
-
-  @Override
-  public WorkerBuilder pollInterval(Duration shortest, Duration longest) {
-    return options(options.toBuilder().polling(shortest, longest).build());
-  }
-
-  @Override
-  public WorkerBuilder useNotifications(boolean value) {
-    return options(options.toBuilder().listens(value).build());
-  }
-
-  @Override
-  public WorkerBuilder drainTimeout(Duration timeout) {
-    return options(options.toBuilder().drainTimeout(timeout).build());
-  }
-
-  @Override
-  public WorkerBuilder stopTimeout(Duration timeout) {
-    return options(options.toBuilder().stopTimeout(timeout).build());
-  }
-
-  /** Sets everything about the host at once. */
-  public WorkerBuilder options(HostOptions all) {
-    this.options = all;
-    return this;
-  }
-
-  /** Sets the id under which workers own leases; by default each start has one of its own. */
-  public WorkerBuilder workerId(UUID id) {
-    this.workerId = id;
-    forgetPass();
-    return this;
-  }
-
-  @Override
-  public DefaultWorker start() {
-    return DefaultWorker.start(parts(), options);
-  }
-
-  @Override
-  public RunResult runOnce(int maxWorks, Duration maxTime) {
-    RunLimits limits = new RunLimits(maxWorks, maxTime);
-    RunCounts counts = run(limits);
-    if (counts.stoppedBy().isEmpty()) {
-      return counts.stoppedBy(pass().settleRest(limits));
-    }
-    return counts;
-  }
-
-  /** Takes and runs what is due, and nothing else. */
-  public RunCounts run(RunLimits limits) {
-    return run(limits, CancellationToken.none());
-  }
-
-  /** Does the same until the token fires. */
-  public RunCounts run(RunLimits limits, CancellationToken cancellation) {
-    return pass().run(limits, cancellation);
-  }
-
-  /** Asks the reconcilers about what is due, and nothing else. */
-  public ReconciliationResult reconcile(RunLimits limits) {
-    return reconcile(limits, CancellationToken.none());
-  }
-
-  /** Does the same until the token fires. */
-  public ReconciliationResult reconcile(RunLimits limits, CancellationToken cancellation) {
-    return pass().reconcile(limits, cancellation);
-  }
-
-  /** Each pass goes on with the turns of the one before it. */
-  private synchronized SingleRun pass() {
-    if (pass == null) {
-      pass = new SingleRun(parts());
-    }
-    return pass;
-  }
-
-  /** The next pass has to know what was changed after the last one. */
-  private synchronized void forgetPass() {
-    pass = null;
   }
 
   WorkerContext parts() {
     if (contracts.isEmpty()) {
-      throw invalid("no executor is registered, so there is no Work to look for");
+      throw Arguments.invalid("no executor is registered; call register() first");
     }
     return WorkerContext.of(
-        new RuntimeOptions(
-            core.database(),
-            dispatcher,
+        new WorkerConfig(
+            core,
             core.store(),
+            dispatcher,
             new Registrations(contracts.values()),
-            workerId == null ? UUID.randomUUID() : workerId,
+            UUID.randomUUID(),
+            name,
             concurrency,
-            Optional.ofNullable(executor),
-            EnqueueLimits.standard(),
-            core.fences(),
-            core.transactions(),
-            core.listener()));
-  }
-
-  private static FenceException invalid(String observed) {
-    return new FenceException(Problem.INVALID_REQUEST, observed);
+            threadPool == null ? Threads.forExecutors() : threadPool,
+            minPollInterval,
+            maxPollInterval,
+            useNotifications,
+            heartbeatInterval,
+            stallThreshold,
+            drainTimeout,
+            stopTimeout));
   }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
  * @param signals where executors are told that they should stop: their reaction may take long
  */
 record WorkerContext(
-    RuntimeOptions options,
+    WorkerConfig options,
     Attempts attempts,
     ActiveReconciliations questions,
     Invoker invoker,
@@ -24,9 +24,9 @@ record WorkerContext(
     Executor signals,
     Events events) {
 
-  static WorkerContext of(RuntimeOptions options) {
-    Executor executor = options.executor().orElseGet(Threads::forExecutors);
-    Events events = new Events(options.listener());
+  static WorkerContext of(WorkerConfig options) {
+    Executor executor = options.threadPool();
+    Events events = new Events(options.queue().listener());
     return new WorkerContext(
         options,
         new Attempts(options.concurrency(), executor),

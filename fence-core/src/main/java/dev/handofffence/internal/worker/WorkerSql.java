@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
-import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
@@ -37,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class WorkerSql {
 
   private static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
-  private static final Param<UUID> INCARNATION = param("incarnation", SQLDataType.UUID);
+
   private static final Param<String> DISPLAY_NAME = param("display_name", SQLDataType.VARCHAR);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
   private static final Param<Boolean> IDLE = param("idle", SQLDataType.BOOLEAN);
@@ -61,19 +60,17 @@ final class WorkerSql {
   /**
    * One process with the id of a worker.
    *
-   * @param incarnation tells it from others that use the same id
    * @param life how long after its last report it counts as alive
    */
-  record Self(UUID workerId, UUID incarnation, String displayName, Duration life) {}
+  record Self(UUID workerId, String displayName, Duration life) {}
 
   /**
    * Answer of the store to a report.
    *
    * @param store judge it first: nothing was written in another store or epoch
-   * @param registered whether the row is this process's; otherwise another live one has the id
    * @param drainRequested whether an operator asked this worker to take no more Work
    */
-  record Answer(@Nullable StoreRecord store, boolean registered, boolean drainRequested) {}
+  record Answer(@Nullable StoreRecord store, boolean drainRequested) {}
 
   /**
    * Registers the worker or reports that it is alive; on a connection in autocommit mode.
@@ -93,8 +90,7 @@ final class WorkerSql {
     }
     List<Rows> results = trip.send(connection, null);
     Rows row = results.get(1);
-    return new Answer(
-        StoreSql.store(results.get(0)), !row.isEmpty(), !row.isEmpty() && row.get(0).get(DRAINS));
+    return new Answer(StoreSql.store(results.get(0)), !row.isEmpty() && row.get(0).get(DRAINS));
   }
 
   /** Says that the worker has stopped, if the row is still its own, and ends the listening. */
@@ -109,7 +105,6 @@ final class WorkerSql {
   private static Binds binds(StoreIdentity store, Self self) {
     return StoreSql.bind(new Binds(), store)
         .set(WORKER_ID.getName(), self.workerId())
-        .set(INCARNATION.getName(), self.incarnation())
         .set(DISPLAY_NAME.getName(), self.displayName())
         .set(LIFE.getName(), self.life().toNanos() / 1_000);
   }
@@ -119,36 +114,18 @@ final class WorkerSql {
    * of the earlier one, alive, and changes nothing.
    */
   private static Statement report() {
-    Condition isSame = WORKER.INCARNATION.eq(excluded(WORKER.INCARNATION));
+
     return Statement.ofRows(
         insertInto(WORKER)
-            .columns(
-                WORKER.WORKER_ID,
-                WORKER.INCARNATION,
-                WORKER.DISPLAY_NAME,
-                WORKER.EPOCH,
-                WORKER.IDLE_UNTIL)
+            .columns(WORKER.WORKER_ID, WORKER.DISPLAY_NAME, WORKER.EPOCH, WORKER.IDLE_UNTIL)
             .select(
-                select(
-                        WORKER_ID,
-                        INCARNATION,
-                        DISPLAY_NAME,
-                        EPOCH,
-                        when(IDLE, after(NOW)).otherwise(NEVER))
+                select(WORKER_ID, DISPLAY_NAME, EPOCH, when(IDLE, after(NOW)).otherwise(NEVER))
                     .from(STORE)
                     .where(StoreSql.IS_OURS))
             .onConflict(WORKER.WORKER_ID)
             .doUpdate()
-            .set(WORKER.INCARNATION, excluded(WORKER.INCARNATION))
-            .set(WORKER.DISPLAY_NAME, excluded(WORKER.DISPLAY_NAME))
-            .set(WORKER.EPOCH, excluded(WORKER.EPOCH))
-            .set(WORKER.STARTED_AT, when(isSame, WORKER.STARTED_AT).otherwise(NOW))
             .set(WORKER.HEARTBEAT_AT, NOW)
             .set(WORKER.IDLE_UNTIL, excluded(WORKER.IDLE_UNTIL))
-            .set(
-                WORKER.DRAIN_REQUESTED_AT, when(isSame, WORKER.DRAIN_REQUESTED_AT).otherwise(NEVER))
-            .set(WORKER.STOPPED_AT, NEVER)
-            .where(isSame.or(WORKER.STOPPED_AT.isNotNull()).or(after(WORKER.HEARTBEAT_AT).le(NOW)))
             .returning(DRAINS));
   }
 
@@ -157,8 +134,7 @@ final class WorkerSql {
         update(WORKER)
             .set(WORKER.STOPPED_AT, NOW)
             .set(WORKER.IDLE_UNTIL, NEVER)
-            .where(WORKER.WORKER_ID.eq(WORKER_ID))
-            .and(WORKER.INCARNATION.eq(INCARNATION)));
+            .where(WORKER.WORKER_ID.eq(WORKER_ID)));
   }
 
   /** Returns when a worker that was seen at this time counts as dead. */

@@ -47,7 +47,11 @@ class AttemptTest {
           ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, untilItEnds),
           terms,
           Registration.of(executor),
-          new Engine(store.builder().register(executor).parts(), true, () -> {}, () -> {}),
+          new Engine(
+              ((WorkerBuilder) store.builder().register(executor)).parts(),
+              true,
+              () -> {},
+              () -> {}),
           TAKEN_AT);
     }
   }

@@ -12,6 +12,8 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -40,11 +42,17 @@ class MissingThreadTest {
   @Test
   void listenerWithoutAThread_isCalledLater() throws Exception {
     Listening executor = new Listening();
-    WorkerBuilder worker = store.builder().register(executor);
+    Worker.Builder worker = store.builder().register(executor);
     UUID work = store.enqueue(executor.contract());
-    worker.run(RunLimits.of(1));
+    store
+        .worker(
+            WorkContract.of(
+                executor.contract().name(), String.class, String.class, ProviderSafety.IDEMPOTENT),
+            job -> WorkExit.succeeded("sent"))
+        .runOnce(1, Duration.ofMinutes(5));
     CompletionLoop notices =
-        new CompletionLoop(worker.parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
+        new CompletionLoop(
+            ((WorkerBuilder) worker).parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
 
     assertThatThrownBy(notices::tellRest).isInstanceOf(OutOfMemoryError.class);
     notices.tellRest();
@@ -67,23 +75,15 @@ class MissingThreadTest {
           return WorkExit.retryBeforeEffect("stopped");
         };
     UUID work = store.enqueue(definition);
-    WorkerContext parts = store.worker(definition, listening).parts();
-    try (DefaultWorker host =
-        DefaultWorker.start(withSignals(parts, failingOnce(parts.signals())), options())) {
+    WorkerContext parts = ((WorkerBuilder) store.worker(definition, listening)).parts();
+    try (Worker host = DefaultWorker.start(withSignals(parts, failingOnce(parts.signals())))) {
       WorkerConditions.until(() -> running.getCount() == 0);
 
       store.expireLease(work);
 
       WorkerConditions.until(() -> told.getCount() == 0);
-      assertThat(host.hasStopped()).isFalse();
+      assertThat(host.health().state()).isNotEqualTo(WorkerHealth.State.STOPPED);
     }
-  }
-
-  private static HostOptions options() {
-    return HostOptions.builder()
-        .polling(Duration.ofMillis(5), Duration.ofMillis(50))
-        .drainTimeout(PATIENCE)
-        .build();
   }
 
   private static Executor failingOnce(Executor threads) {

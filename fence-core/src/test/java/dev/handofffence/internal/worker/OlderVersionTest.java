@@ -10,6 +10,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -18,8 +20,6 @@ import org.junit.jupiter.api.Test;
 
 /** Results and reconcilers of Work that an older version of its contract has accepted. */
 class OlderVersionTest {
-
-  private static final RunLimits PASS = RunLimits.of(100);
 
   record Receipt(String number) {}
 
@@ -41,7 +41,10 @@ class OlderVersionTest {
     WorkContract<String, String> newer = second("got-a-result", String.class);
     accept(old);
 
-    store.builder().register(Body.executor(newer, work -> WorkExit.succeeded("no. 7"))).run(PASS);
+    store
+        .builder()
+        .register(Body.executor(newer, work -> WorkExit.succeeded("no. 7")))
+        .runOnce(100, Duration.ofMinutes(5));
 
     assertThat(find(newer).state()).isEqualTo(WorkState.SUCCEEDED);
     assertThat(find(newer).result()).isEmpty();
@@ -57,7 +60,7 @@ class OlderVersionTest {
     store
         .builder()
         .register(Body.executor(newer, work -> WorkExit.succeeded(new Receipt("7"))))
-        .run(PASS);
+        .runOnce(100, Duration.ofMinutes(5));
     assertThat(find(old).state()).isEqualTo(WorkState.READY);
   }
 
@@ -66,7 +69,7 @@ class OlderVersionTest {
     WorkContract<String, String> old = first("reconciled", String.class);
     WorkContract<String, String> newer = second("reconciled", String.class);
     UUID work = accept(old);
-    WorkerBuilder worker =
+    Worker.Builder worker =
         store
             .builder()
             .register(
@@ -74,10 +77,10 @@ class OlderVersionTest {
                     newer,
                     running -> WorkExit.ambiguous("lost"),
                     (asked, token) -> Evidence.applied("found " + asked.payload())));
-    worker.run(PASS);
+    worker.runOnce(100, Duration.ofMinutes(5));
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
 
-    assertThat(worker.reconcile(PASS).applied()).isEqualTo(1);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
 
     assertThat(find(newer).result()).isEqualTo(Optional.of("found upgraded a note"));
   }

@@ -7,6 +7,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,7 +21,7 @@ class PoolSizeTest {
     try (Store store = new Store();
         HikariDataSource pool = new HikariDataSource()) {
       pool.setMaximumPoolSize(size);
-      WorkerBuilder worker =
+      Worker.Builder worker =
           store
               .builder(pool)
               .register(
@@ -28,7 +29,8 @@ class PoolSizeTest {
                       Store.definition(ProviderSafety.IDEMPOTENT),
                       work -> WorkExit.succeeded("sent")));
 
-      assertThat(PoolSize.forListeners(worker.parts().options(), 3)).isEqualTo(most);
+      assertThat(PoolSize.forListeners(((WorkerBuilder) worker).parts().options(), 3))
+          .isEqualTo(most);
     }
   }
 }

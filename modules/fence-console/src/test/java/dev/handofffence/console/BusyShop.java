@@ -69,8 +69,8 @@ final class BusyShop {
       ConsoleFixture scene, String name, String silentFor, String drained, String stopped) {
     scene.sql(
         """
-        INSERT INTO durable.worker (worker_id, incarnation, display_name, epoch, started_at, heartbeat_at, drain_requested_at, stopped_at)
-        SELECT gen_random_uuid(), gen_random_uuid(), '%s', active_epoch, now() - interval '5 hours', now() - interval '%s', %s, %s
+        INSERT INTO durable.worker (worker_id, display_name, epoch, started_at, heartbeat_at, drain_requested_at, stopped_at)
+        SELECT gen_random_uuid(), '%s', active_epoch, now() - interval '5 hours', now() - interval '%s', %s, %s
         FROM durable.store
         """
             .formatted(name, silentFor, drained, stopped));

@@ -1,0 +1,31 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.internal.queue.QueueContext;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import javax.sql.DataSource;
+
+/** The validated settings of one worker. See {@link dev.handofffence.worker.Worker.Builder}. */
+record WorkerConfig(
+    QueueContext queue,
+    StoreIdentity store,
+    DataSource dispatcherDataSource,
+    Registrations contracts,
+    UUID workerId,
+    String name,
+    int concurrency,
+    Executor threadPool,
+    Duration minPollInterval,
+    Duration maxPollInterval,
+    boolean useNotifications,
+    Duration heartbeatInterval,
+    Duration stallThreshold,
+    Duration drainTimeout,
+    Duration stopTimeout) {
+
+  DataSource runtimeDataSource() {
+    return queue.database();
+  }
+}
