@@ -1,50 +1,50 @@
-# Alert rules for Prometheus. Load the file with rule_files, and adapt the limits to what you promise your users.
-# Every process reports the same numbers about the store, so rules take max and never sum for them.
-# A counter that begins at 1 has no increase: rules about the first event also look for counters that were not there before.
+# Prometheus alert rules. Load this file with rule_files and adjust the thresholds to your service level objectives.
+# Every instance reports the same store-wide gauges, so aggregate them with max, not sum.
+# increase() misses a counter that first appears at 1, so rules for rare events also match new series.
 groups:
   - name: handoff-fence
     rules:
-      - alert: FenceProviderFails
-        expr: max by (contract, code) (fence_work_failing) > 5
+      - alert: FenceProviderErrors
+        expr: max by (contract, code) (fence_work_retrying) > 5
         for: 30s
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} Works of {{ $labels.contract }} wait after {{ $labels.code }}"
-          description: "The provider refuses or does not answer. The Works are tried again by themselves. When it is back, retry saves the wait."
+          summary: "{{ $value }} {{ $labels.contract }} jobs are retrying after {{ $labels.code }}"
+          description: "The provider is failing or unreachable. Jobs retry automatically; after recovery, run fence retry to skip the backoff."
       - alert: FenceWorkOverdue
-        expr: max by (contract) (fence_work_overdue_seconds) > 300
+        expr: max by (contract) (fence_queue_lag_seconds) > 300
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.contract }} has been due for {{ $value | humanizeDuration }}"
-          description: "There are too few workers, or none of them has an executor for this contract."
+          summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
+          description: "There are too few workers, or none has an executor for this contract."
       - alert: FenceWorkSuspended
         expr: max by (contract, code) (fence_work_suspended) > 0
         for: 10m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} Works of {{ $labels.contract }} need a decision: {{ $labels.code }}"
-          description: "Find out at the provider whether the effect happened, then resolve the Work."
+          summary: "{{ $value }} {{ $labels.contract }} jobs are suspended: {{ $labels.code }}"
+          description: "Check the outcome with the provider, then resolve the jobs."
       - alert: FenceWorkerUnhealthy
         expr: fence_worker_healthy < 1
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "The worker of {{ $labels.instance }} takes no Work"
-          description: "The health of the application has a code and says what to do."
-      - alert: FenceWorkerFull
-        expr: fence_worker_busy > 0.95
+          summary: "The worker on {{ $labels.instance }} is unhealthy"
+          description: "See the health endpoint for the diagnostic code and the fix."
+      - alert: FenceWorkerSaturated
+        expr: fence_worker_utilization > 0.95
         for: 15m
         labels:
           severity: ticket
         annotations:
-          summary: "All places of {{ $labels.instance }} have been in use for 15 minutes"
-          description: "Add processes, or raise fence.worker.concurrency together with the connection pool."
-      - alert: FenceAttemptsFail
+          summary: "The worker on {{ $labels.instance }} has been saturated for 15 minutes"
+          description: "Add instances, or increase fence.worker.concurrency and the connection pool size."
+      - alert: FenceHighFailureRate
         expr: |
           sum by (contract) (rate(fence_attempts_total{outcome!="succeeded"}[5m]))
             / sum by (contract) (rate(fence_attempts_total[5m])) > 0.5
@@ -52,8 +52,8 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: "More than half of the attempts of {{ $labels.contract }} do not succeed"
-          description: "The label code of fence_attempts_total says why."
+          summary: "More than half of {{ $labels.contract }} attempts are failing"
+          description: "Group fence_attempts_total by code to find the cause."
       - alert: FenceCommitUnproven
         expr: |
           max by (contract) (
@@ -63,8 +63,8 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "A handoff of {{ $labels.contract }} was not proven to have committed"
-          description: "Nothing was sent. Look for a failover, or a pooler that loses answers."
+          summary: "The commit of a {{ $labels.contract }} handoff could not be confirmed"
+          description: "Nothing was sent. Check for a failover or dropped connections."
       - alert: FenceLeasesLost
         expr: |
           max by (contract) (
@@ -74,17 +74,17 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Attempts of {{ $labels.contract }} lost their lease while they ran"
-          description: "The process paused, the database was away, or the contract's timeout is too short for the provider."
-      - alert: FenceStartsLate
+          summary: "Running {{ $labels.contract }} attempts lost their lease"
+          description: "The process stalled, the database was unreachable, or the contract's timeout is too short."
+      - alert: FenceHighQueueWait
         expr: |
-          histogram_quantile(0.99, sum by (contract, le) (rate(fence_start_delay_seconds_bucket[5m]))) > 60
+          histogram_quantile(0.99, sum by (contract, le) (rate(fence_attempt_wait_seconds_bucket[5m]))) > 60
         for: 5m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.contract }} begins more than a minute after it is due"
-          description: "Add workers, or lower the load."
+          summary: "The p99 queue wait of {{ $labels.contract }} exceeds one minute"
+          description: "Add workers or reduce the load."
       - alert: FenceAttemptsSlow
         expr: |
           histogram_quantile(0.99, sum by (contract, le) (rate(fence_attempt_duration_seconds_bucket[5m]))) > 60
@@ -92,5 +92,5 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: "Attempts of {{ $labels.contract }} take longer than a minute"
-          description: "Give the client of the provider a timeout."
+          summary: "The p99 duration of {{ $labels.contract }} attempts exceeds one minute"
+          description: "Set a timeout on the provider's client."

@@ -1,2 +1,2 @@
 fence:
-  schema: deploy # migrate the library's tables at the start
+  schema.mode: deploy # migrate the library's schema at startup

@@ -2,7 +2,7 @@ package shop;
 
 import java.io.Serial;
 
-/** The provider's proof that nothing was charged. */
+/** Thrown when the provider confirms that the card was not charged. */
 final class CardDeclined extends Exception {
 
   @Serial private static final long serialVersionUID = 1L;

@@ -12,7 +12,7 @@ import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
 import org.springframework.stereotype.Component;
 
-/** Charges the card of an order, and tells the order how that ended. */
+/** Charges the card for an order and updates the order when the job finishes. */
 @Component
 record ChargeCard(PaymentProvider provider)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
@@ -34,7 +34,7 @@ record ChargeCard(PaymentProvider provider)
         .thenSend(key -> provider.charge(key, work.payload()));
   }
 
-  /** The lock keeps the answer true until the commit. */
+  /** The row lock blocks a concurrent revocation until the handoff commits. */
   private static boolean mayCharge(DSLContext tx, int customer) {
     return tx.fetchSingle("select may_charge from customer where id = ? for share", customer)
         .get(0, boolean.class);

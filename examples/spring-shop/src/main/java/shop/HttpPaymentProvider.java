@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.stereotype.Component;
 
-/** Calls the provider by HTTP, with a timeout that is shorter than a lease. */
+/** An HTTP client for the provider. Its timeout is shorter than the lease duration. */
 @Component
 final class HttpPaymentProvider implements PaymentProvider {
 
@@ -35,12 +35,12 @@ final class HttpPaymentProvider implements PaymentProvider {
             .header("Idempotency-Key", key.toString())
             .POST(BodyPublishers.ofString(String.valueOf(charge.cents())))
             .build();
-    HttpResponse<String> answer = client.send(request, BodyHandlers.ofString());
-    if (answer.statusCode() == DECLINED) {
+    HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
+    if (response.statusCode() == DECLINED) {
       throw new CardDeclined();
-    } else if (answer.statusCode() != 200) {
-      throw new IOException("The provider answered " + answer.statusCode());
+    } else if (response.statusCode() != 200) {
+      throw new IOException("The provider responded with " + response.statusCode());
     }
-    return answer.body();
+    return response.body();
   }
 }

@@ -11,7 +11,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Takes orders: the order and its payment are both there, or neither. */
+/** Creates an order and enqueues its payment in one transaction. */
 @RestController
 class Orders {
 
@@ -42,7 +42,7 @@ class Orders {
   }
 
   @PostMapping("/customers")
-  public void authorise(
+  public void authorize(
       @RequestParam("customer") int customer, @RequestParam("charge") boolean mayCharge) {
     db.execute("update customer set may_charge = ? where id = ?", mayCharge, customer);
   }

@@ -3,7 +3,7 @@ package shop;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** Starts the shop; the starter finds the executor and the database. */
+/** The entry point. The starter configures the queue and the worker. */
 @SpringBootApplication
 class ShopApplication {
 

@@ -14,12 +14,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * A payment provider by HTTP that charges once for each key, takes a moment, and can be stopped.
- */
+/** A fake HTTP payment provider with idempotency keys, latency and simulated outages. */
 final class Bank implements AutoCloseable {
 
-  private static final long THINKING_NANOS = Duration.ofMillis(200).toNanos();
+  private static final long LATENCY_NANOS = Duration.ofMillis(200).toNanos();
 
   private final HttpServer server;
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -31,7 +29,7 @@ final class Bank implements AutoCloseable {
     this.server = server;
   }
 
-  /** Starts on a port of this machine; 0 for any. */
+  /** Starts the server on a local port, or on a free port if {@code port} is 0. */
   static Bank start(int port) throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
@@ -51,24 +49,24 @@ final class Bank implements AutoCloseable {
   private void charge(HttpExchange exchange) throws IOException {
     String key = exchange.getRequestHeaders().getFirst("Idempotency-Key");
     if (key == null) {
-      answer(exchange, 200, calls + " calls, " + charges.size() + " charges\n");
+      respond(exchange, 200, calls + " calls, " + charges.size() + " charges\n");
       return;
     }
     calls.incrementAndGet();
-    LockSupport.parkNanos(THINKING_NANOS);
+    LockSupport.parkNanos(LATENCY_NANOS);
     if (isDown) {
-      answer(exchange, 503, "");
+      respond(exchange, 503, "");
     } else {
-      answer(exchange, 200, charges.computeIfAbsent(key, k -> "ch_" + (charges.size() + 1)));
+      respond(exchange, 200, charges.computeIfAbsent(key, k -> "ch_" + (charges.size() + 1)));
     }
   }
 
   private void setDown(HttpExchange exchange, boolean value) throws IOException {
     isDown = value;
-    answer(exchange, 200, value ? "The bank is down\n" : "The bank is back\n");
+    respond(exchange, 200, value ? "The bank is down\n" : "The bank is back\n");
   }
 
-  private static void answer(HttpExchange exchange, int status, String text) throws IOException {
+  private static void respond(HttpExchange exchange, int status, String text) throws IOException {
     byte[] body = text.getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
     exchange.getResponseBody().write(body);

@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The executor without Spring: it is the same class. */
+/** Tests the executor without a Spring context. */
 @FenceTest
 class ChargeCardTest {
 
@@ -29,7 +29,7 @@ class ChargeCardTest {
   }
 
   @Test
-  void customerWithoutAuthorisation_isNotCharged(TestWorker worker) {
+  void unauthorizedCustomer_isNotCharged(TestWorker worker) {
     Work<Charge, String> work = worker.run(request(2));
     assertThat(work.state()).isEqualTo(WorkState.FAILED);
     assertThat(work.code()).contains("not_authorized");
@@ -37,7 +37,7 @@ class ChargeCardTest {
   }
 
   @Test
-  void noWayOut_chargesTwice(TestWorker worker) {
+  void noFailureMode_chargesTwice(TestWorker worker) {
     worker.verifyFailureModes(() -> request(1), bank);
   }
 }

@@ -13,7 +13,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Starts a database, a bank and two processes of the shop, until Enter is pressed. */
+/** Runs a database, a bank and two shop instances until Enter is pressed. */
 final class Demo {
 
   private static final int BANK = 8090;
@@ -29,13 +29,13 @@ final class Demo {
           Shop other = Shop.start(8082, database, bank.url())) {
         one.awaitStart();
         other.awaitStart();
-        System.out.println("docs/spring-shop.md says what to try. Enter ends everything.");
+        System.out.println("See docs/spring-shop.md for things to try. Press Enter to stop.");
         int ignored = System.in.read();
       }
     }
   }
 
-  /** A login that is no superuser, as in production. */
+  /** Uses a role without superuser privileges, as in production. */
   private static void createDatabase(EmbeddedPostgres postgres) throws SQLException {
     try (Connection connection = postgres.getPostgresDatabase().getConnection();
         Statement statement = connection.createStatement()) {
@@ -46,7 +46,7 @@ final class Demo {
     }
   }
 
-  /** One process of the shop. */
+  /** A shop instance in a child process. */
   private record Shop(int port, Process process) implements AutoCloseable {
 
     static Shop start(int port, String database, String bank) throws IOException {
@@ -67,7 +67,7 @@ final class Demo {
     }
 
     void awaitStart() throws InterruptedException {
-      while (!answers()) {
+      while (!responses()) {
         if (process.waitFor(200, TimeUnit.MILLISECONDS)) {
           throw new IllegalStateException("The shop on port " + port + " has not started");
         }
@@ -75,7 +75,7 @@ final class Demo {
       System.out.printf("Shop on port %d has the process id %d%n", port, process.pid());
     }
 
-    private boolean answers() throws InterruptedException {
+    private boolean responses() throws InterruptedException {
       URI health = URI.create("http://localhost:" + port + "/actuator/health");
       try {
         return HttpClient.newHttpClient()
@@ -87,7 +87,7 @@ final class Demo {
       }
     }
 
-    /** A process that is still frozen does not end by itself. */
+    /** Kills the process, because a frozen process does not handle SIGTERM. */
     @Override
     public void close() {
       process.destroy();

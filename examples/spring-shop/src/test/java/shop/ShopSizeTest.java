@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What an application on Spring Boot has to write. */
+/** Limits the amount of code that a Spring Boot application needs. */
 class ShopSizeTest {
 
   private static final Path MAIN = Path.of("src/main");
@@ -32,7 +32,7 @@ class ShopSizeTest {
         .isBetween(5L, 10L);
   }
 
-  /** Accepting is two more lines, in a method that the application has anyway. */
+  /** Excludes enqueueing, which adds two lines to an existing method. */
   @Test
   void executorAndPayload_haveAtMostFortyThreeLines() throws IOException {
     assertThat(lines("java/shop/ChargeCard.java", "java/shop/Charge.java")).isBetween(20L, 43L);

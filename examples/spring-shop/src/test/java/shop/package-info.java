@@ -1,4 +1,4 @@
-/** Tests and a playground. */
+/** Tests and an interactive demo. */
 @NullMarked
 package shop;
 

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Every Maven command of a page has profiles, goals, modules, properties and test classes that
- * exist, and every link between pages leads somewhere.
- */
+/** Checks links, and the profiles, goals, modules, properties and tests in Maven commands. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CommandsTest {
 
@@ -28,7 +25,7 @@ class CommandsTest {
       Set.of(
           "clean", "compile", "generate-sources", "test", "package", "verify", "install", "deploy");
 
-  /** Of Maven and its plugins, or properties of the getting-started page's own project. */
+  /** Properties defined by Maven, its plugins or the tutorial's project. */
   private static final Set<String> USUAL_PROPERTIES =
       Set.of("skipTests", "test", "surefire.failIfNoSpecifiedTests", "exec.mainClass", "exec.args");
 
@@ -59,7 +56,7 @@ class CommandsTest {
 
   @ParameterizedTest
   @MethodSource("pages")
-  void everyLink_leadsSomewhere(Page page) {
+  void everyLink_resolves(Page page) {
     Path at = Page.REPOSITORY.resolve(page.name());
     LINK.matcher(page.text())
         .results()
@@ -84,7 +81,7 @@ class CommandsTest {
     } else if (word.startsWith("-D")) {
       checkProperty(word.substring(2), command);
     } else if (word.contains(":")
-        && !word.matches("(spring-boot|flyway):.*")) { // of the page's project
+        && !word.matches("(spring-boot|flyway):.*")) { // plugins of the reader's project
       String plugin = word.substring(0, word.indexOf(':')) + "-maven-plugin";
       assertThat(poms).as(command).contains("<artifactId>" + plugin + "</artifactId>");
     } else if (word.matches("[a-z][a-z-]*") && !Files.isDirectory(Page.REPOSITORY.resolve(word))) {
@@ -108,7 +105,7 @@ class CommandsTest {
         .toList();
   }
 
-  /** Returns the names that links to parts of a page use: explicit ones, and those of headings. */
+  /** Returns the explicit anchors and heading anchors of a page. */
   private static Set<String> anchors(Page page) {
     Stream<String> headings =
         page.text()

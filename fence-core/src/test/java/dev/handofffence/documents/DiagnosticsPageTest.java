@@ -14,7 +14,7 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /**
- * The page docs/diagnostics.md is the catalog, word for word. Write it anew with {@code
+ * Compares docs/diagnostics.md with {@link Problem}. Regenerate the page with {@code
  * -Dfence.docs.write=true}.
  */
 class DiagnosticsPageTest {
@@ -22,7 +22,7 @@ class DiagnosticsPageTest {
   private static final Path PAGE = Path.of("..", "docs", "diagnostics.md");
 
   @Test
-  void page_isTheCatalog() throws IOException {
+  void page_matchesTheCatalog() throws IOException {
     if (Boolean.getBoolean("fence.docs.write")) {
       Files.writeString(PAGE, page());
     }
@@ -35,7 +35,7 @@ class DiagnosticsPageTest {
   }
 
   @Test
-  void docs_canBeOpenedFromTheApplicationAndHaveTheEntry() throws IOException {
+  void docsUri_resolvesToTheEntry() throws IOException {
     for (Problem problem : Problem.values()) {
       try (InputStream page = problem.docs().toURL().openStream()) {
         assertThat(new String(page.readAllBytes(), StandardCharsets.UTF_8))

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The set-ups of docs/other-frameworks.md compile against the frameworks themselves. */
+/** Compiles the examples in docs/other-frameworks.md against the real frameworks. */
 class FrameworksPageTest {
 
   private static final String EXECUTOR =
@@ -23,7 +23,7 @@ class FrameworksPageTest {
   @TempDir Path classes;
 
   @Test
-  void everySetUp_compiles() {
+  void everyExample_compiles() {
     List<Block> files =
         Page.of(Page.REPOSITORY.resolve("docs/other-frameworks.md")).blocks("java").stream()
             .filter(block -> block.file().equals("Fence.java"))

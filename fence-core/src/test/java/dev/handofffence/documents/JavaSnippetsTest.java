@@ -16,10 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whatever Java a page shows compiles against the library as it is.
+ * Compiles the Java snippets in the documentation.
  *
- * <p>Fragments stand in a class that has the names which the pages take for granted, {@code
- * snippet.java.txt}. A block that is a file is the getting-started page's own affair.
+ * <p>Each snippet is inserted into {@code snippet.java.txt}, which declares the variables that the
+ * pages assume. Blocks that name a file have separate tests.
  */
 class JavaSnippetsTest {
 
@@ -44,8 +44,8 @@ class JavaSnippetsTest {
     }
   }
 
-  private List<String> compile(Block fragment, String place) throws IOException {
-    String source = surroundings().replace(place, fragment.text());
+  private List<String> compile(Block fragment, String placeholder) throws IOException {
+    String source = template().replace(placeholder, fragment.text());
     return SourceFiles.compile(Map.of("Snippet", source), classes);
   }
 
@@ -53,7 +53,7 @@ class JavaSnippetsTest {
     return page.blocks("java").stream().filter(block -> block.file().isEmpty()).toList();
   }
 
-  private static String surroundings() throws IOException {
+  private static String template() throws IOException {
     try (InputStream in =
         JavaSnippetsTest.class.getResourceAsStream("/documents/snippet.java.txt")) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);

@@ -20,14 +20,14 @@ record Page(String name, String text) {
   private static final Pattern INLINE = Pattern.compile("(?<!`)`([^`\n]+)`(?!`)");
 
   /**
-   * A fenced block.
+   * A fenced code block.
    *
-   * @param language the word behind the fence; empty where there is none
-   * @param file the rest of that line: the file that the block is
+   * @param language the first word of the info string, or empty
+   * @param file the file name that follows the language, or empty
    */
   record Block(String language, String file, String text) {}
 
-  /** Returns the pages for people, wherever they are in the repository. */
+  /** Returns all documentation pages. */
   static List<Page> all() {
     try (Stream<Path> docs = Files.walk(REPOSITORY.resolve("docs"))) {
       Stream<Path> top = Stream.of("README.md", "CONTRIBUTING.md").map(REPOSITORY::resolve);
@@ -59,7 +59,7 @@ record Page(String name, String text) {
     return blocks().stream().filter(block -> block.language().equals(language)).toList();
   }
 
-  /** Returns the lines that are to be typed: those of shell blocks, and code within the text. */
+  /** Returns the lines of shell blocks and all inline code spans. */
   List<String> commands() {
     List<String> commands = new ArrayList<>();
     blocks().stream()

@@ -18,9 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whatever SQL a page shows runs on a migrated database. The pages call it {@code db}, and its
- * roles {@code durable_...}; since roles belong to the cluster, they have other names here, in a
- * transaction that is rolled back.
+ * Runs the SQL snippets in the documentation on a migrated database and rolls them back. Role names
+ * get a unique suffix because roles are shared across the cluster.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SqlSnippetsTest {
@@ -55,7 +54,7 @@ class SqlSnippetsTest {
     try (Connection connection = database.superuser().getConnection();
         var statement = connection.createStatement()) {
       connection.setAutoCommit(false);
-      for (String role : rolesTakenForGranted(sql)) {
+      for (String role : assumedRoles(sql)) {
         statement.execute("CREATE ROLE " + named(role));
       }
       statement.execute(named(sql).replaceAll("\\bdb\\b", database.name()));
@@ -63,7 +62,7 @@ class SqlSnippetsTest {
     }
   }
 
-  private static Set<String> rolesTakenForGranted(String sql) {
+  private static Set<String> assumedRoles(String sql) {
     Set<String> roles = new TreeSet<>();
     Matcher named = ROLE.matcher(sql);
     while (named.find()) {

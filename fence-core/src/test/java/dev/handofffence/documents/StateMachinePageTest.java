@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The page docs/state-machine.md has the states and reasons of the API, no more and no fewer. */
+/** Checks that docs/state-machine.md lists exactly the states and suspend reasons of the API. */
 class StateMachinePageTest {
 
   private static final Pattern STEP = Pattern.compile("(\\w+|\\[\\*]) --> (\\w+|\\[\\*])");
@@ -20,14 +20,14 @@ class StateMachinePageTest {
   private final String page = Page.of(Page.REPOSITORY.resolve("docs/state-machine.md")).text();
 
   @Test
-  void diagram_leadsToEveryStateAndOutOfAllButSuccess() {
+  void diagram_coversEveryState() {
     assertThat(statesOfTheDiagram(2)).isEqualTo(names(WorkState.values()));
     assertThat(statesOfTheDiagram(1)).isEqualTo(names(WorkState.values()));
     assertThat(page).contains("succeeded --> [*]").doesNotContain("succeeded --> r");
   }
 
   @Test
-  void firstTable_hasEveryReasonOfASuspension() {
+  void reasonTable_listsEverySuspendReason() {
     String table = page.substring(page.indexOf("| reason |"), page.indexOf("## Where"));
 
     assertThat(REASON.matcher(table).results().map(r -> r.group(1)).collect(toSet()))

@@ -11,7 +11,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Health of the worker in Spring Boot 3, whose types have another package in Spring Boot 4. */
+/** Registers the worker's health indicator on Spring Boot 3. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnBean(Worker.class)
@@ -23,8 +23,8 @@ class Boot3HealthAutoConfiguration {
   HealthIndicator fenceHealthIndicator(Worker worker) {
     return () -> {
       WorkerHealth health = worker.health();
-      return Health.status(HealthFacts.status(health))
-          .withDetails(HealthFacts.details(health))
+      return Health.status(HealthMapper.status(health))
+          .withDetails(HealthMapper.details(health))
           .build();
     };
   }

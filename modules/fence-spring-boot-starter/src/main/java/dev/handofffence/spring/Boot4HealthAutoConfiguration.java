@@ -11,7 +11,7 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** Health of the worker in Spring Boot 4, whose types had another package in Spring Boot 3. */
+/** Registers the worker's health indicator on Spring Boot 4, which relocated the health API. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnBean(Worker.class)
@@ -23,8 +23,8 @@ class Boot4HealthAutoConfiguration {
   HealthIndicator fenceHealthIndicator(Worker worker) {
     return () -> {
       WorkerHealth health = worker.health();
-      return Health.status(HealthFacts.status(health))
-          .withDetails(HealthFacts.details(health))
+      return Health.status(HealthMapper.status(health))
+          .withDetails(HealthMapper.details(health))
           .build();
     };
   }

@@ -4,7 +4,7 @@ import dev.handofffence.console.ConsoleUser;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.console.FenceConsole;
 import dev.handofffence.spring.FenceProperties.Console;
-import dev.handofffence.spring.FenceProperties.Login;
+import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.Roles;
 import jakarta.servlet.http.HttpServletRequest;
 import java.nio.charset.StandardCharsets;
@@ -22,13 +22,13 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
 
-/** Serves the console inside the application, behind its own security. */
+/** Mounts the console behind the application's security filters. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
 @ConditionalOnProperty("fence.console.path")
 class ConsoleAutoConfiguration {
 
-  private static final int SHORTEST_SECRET = 32;
+  private static final int MIN_SECRET_LENGTH = 32;
 
   @Bean
   @ConditionalOnMissingBean
@@ -36,22 +36,22 @@ class ConsoleAutoConfiguration {
     return request -> byRoles(properties.console().roles(), request);
   }
 
-  /** Refuses people without any of the roles: customers may be logged in as well. */
+  /** Requires a configured role, because an authenticated user may be a customer. */
   private static Optional<ConsoleUser> byRoles(Roles roles, HttpServletRequest request) {
     Principal principal = request.getUserPrincipal();
-    Set<Permission> rights = EnumSet.noneOf(Permission.class);
-    if (isInOneOf(roles.decide(), request)) {
-      rights.add(Permission.OPERATE);
+    Set<Permission> permissions = EnumSet.noneOf(Permission.class);
+    if (hasAnyRole(roles.operate(), request)) {
+      permissions.add(Permission.OPERATE);
     }
-    if (isInOneOf(roles.readPayloads(), request)) {
-      rights.add(Permission.READ_PAYLOADS);
+    if (hasAnyRole(roles.readPayloads(), request)) {
+      permissions.add(Permission.READ_PAYLOADS);
     }
-    return principal != null && (!rights.isEmpty() || isInOneOf(roles.see(), request))
-        ? Optional.of(new ConsoleUser(principal.getName(), rights))
+    return principal != null && (!permissions.isEmpty() || hasAnyRole(roles.view(), request))
+        ? Optional.of(new ConsoleUser(principal.getName(), permissions))
         : Optional.empty();
   }
 
-  private static boolean isInOneOf(List<String> roles, HttpServletRequest request) {
+  private static boolean hasAnyRole(List<String> roles, HttpServletRequest request) {
     return roles.stream().anyMatch(request::isUserInRole);
   }
 
@@ -60,34 +60,34 @@ class ConsoleAutoConfiguration {
       FenceProperties properties,
       Database fenceDatabase,
       ConsoleUsers users,
-      @Value("${spring.mvc.servlet.path:/}") String pathOfMvc) {
-    if (!pathOfMvc.equals("/")) { // Spring Security 6 refuses rules by path beside two servlets
+      @Value("${spring.mvc.servlet.path:/}") String mvcPath) {
+    if (!mvcPath.equals("/")) { // Spring Security 6 rejects path matchers if there are two servlets
       throw new SetupException(
-          "The console cannot be served beside spring.mvc.servlet.path.",
-          "Use server.servlet.context-path instead, or remove fence.console.path and start the"
-              + " command fence console.");
+          "fence.console.path cannot be combined with spring.mvc.servlet.path.",
+          "Use server.servlet.context-path instead, or remove fence.console.path and run"
+              + " `fence console` separately.");
     }
     Console settings = properties.console();
     String path = Objects.requireNonNull(settings.path()).replaceFirst("/$", "");
     if (!path.matches("/.+")) {
       throw new SetupException(
           "fence.console.path is '" + settings.path() + "'.",
-          "Set it to a path of its own below the application, such as /admin/fence.");
+          "Set it to a dedicated path within the application, such as /admin/fence.");
     }
     FenceConsole console = console(properties, fenceDatabase);
     return new ServletRegistrationBean<>(new ConsoleServlet(console, users), path + "/*");
   }
 
   private static FenceConsole console(FenceProperties properties, Database database) {
-    Login operator = properties.operator();
+    Credentials operator = properties.operator();
     if (operator == null ? properties.dispatcher() != null : !operator.isUsable()) {
       throw new SetupException(
-          "fence.console.path is set, but the application does not have the login of the operator.",
+          "fence.console.path is set, but the operator role's credentials are missing.",
           "Set fence.operator.username and fence.operator.password.");
     }
     FenceConsole console =
         FenceConsole.of(operator == null ? database.source() : database.as(operator));
-    Login viewer = properties.viewer();
+    Credentials viewer = properties.viewer();
     if (viewer != null && viewer.isUsable()) {
       console = console.viewer(database.as(viewer));
     }
@@ -96,13 +96,12 @@ class ConsoleAutoConfiguration {
   }
 
   private static byte[] bytes(String secret) {
-    if (secret.length() < SHORTEST_SECRET) {
+    if (secret.length() < MIN_SECRET_LENGTH) {
       throw new SetupException(
           "fence.console.secret is too short.",
           "Set it to "
-              + SHORTEST_SECRET
-              + " random characters or more, such as those of"
-              + " openssl rand -hex 32.");
+              + MIN_SECRET_LENGTH
+              + " or more random characters, for example from `openssl rand -hex 32`.");
     }
     return secret.getBytes(StandardCharsets.UTF_8);
   }

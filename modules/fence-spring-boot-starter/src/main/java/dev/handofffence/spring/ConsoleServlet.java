@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapperImpl;
 
-/** Serves the console to people whom the application knows. */
+/** Serves the console to users authenticated by the application. */
 final class ConsoleServlet extends HttpServlet {
 
   @Serial private static final long serialVersionUID = 1L;
@@ -40,7 +40,7 @@ final class ConsoleServlet extends HttpServlet {
       refuse(request.getUserPrincipal(), response);
       return;
     }
-    ConsoleResponse answer =
+    ConsoleResponse result =
         console.handle(
             new ConsoleRequest(
                 request.getMethod(),
@@ -48,12 +48,12 @@ final class ConsoleServlet extends HttpServlet {
                 Objects.requireNonNullElse(request.getPathInfo(), "/"),
                 headers(request),
                 parameters(request),
-                tokenOfSpringSecurity(request),
+                csrfToken(request),
                 user.get()));
-    response.setStatus(answer.status());
-    answer.headers().forEach(response::setHeader);
+    response.setStatus(result.status());
+    result.headers().forEach(response::setHeader);
     if (!request.getMethod().equals("HEAD")) {
-      response.getOutputStream().write(answer.body());
+      response.getOutputStream().write(result.body());
     }
   }
 
@@ -61,10 +61,10 @@ final class ConsoleServlet extends HttpServlet {
       throws IOException {
     String reason =
         user == null
-            ? "Nobody is logged in. The security of the application has to ask for a login here."
+            ? "Authentication required. Configure the application to authenticate this path."
             : user.getName()
-                + " may not open these pages. Who may is a matter of fence.console.roles, or of the"
-                + " application's own bean ConsoleUsers.";
+                + " may not access the console. Grant access with fence.console.roles or a"
+                + " ConsoleUsers bean.";
     response.setStatus(HttpServletResponse.SC_FORBIDDEN);
     response.setHeader("Content-Type", "text/plain; charset=utf-8");
     response.setHeader("X-Content-Type-Options", "nosniff");
@@ -86,10 +86,10 @@ final class ConsoleServlet extends HttpServlet {
   }
 
   /**
-   * Its filter refuses forms that do not send this back. Read by name, as templates do: Spring
-   * Security may be missing.
+   * Returns the CSRF token that forms must submit. Looks it up by name because Spring Security is
+   * optional.
    */
-  private static Map<String, String> tokenOfSpringSecurity(HttpServletRequest request) {
+  private static Map<String, String> csrfToken(HttpServletRequest request) {
     Object token = request.getAttribute("_csrf");
     if (token == null) {
       return Map.of();

@@ -5,12 +5,17 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 
 /**
- * Says who opens the console, and with which rights. Define a bean of this type where the roles of
- * {@code fence.console.roles} do not fit.
+ * Resolves the console user and their permissions for a request. Define a bean of this type to
+ * replace the role mapping in {@code fence.console.roles}. Implementations must be thread-safe.
  */
 @FunctionalInterface
 public interface ConsoleUsers {
 
-  /** Returns who has sent a request; empty refuses it. */
+  /**
+   * Resolves the user of a request.
+   *
+   * @param request the current request
+   * @return the user, or empty to deny access
+   */
   Optional<ConsoleUser> find(HttpServletRequest request);
 }

@@ -2,7 +2,7 @@ package dev.handofffence.spring;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.spring.FenceProperties.Login;
+import dev.handofffence.spring.FenceProperties.Credentials;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -13,8 +13,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /**
- * The application's database. Other logins get connections of their own, which are no beans: a
- * second DataSource bean would take the place of the application's.
+ * The application's database. Data sources for other roles are not beans, because a second
+ * DataSource bean would disable the auto-configured one.
  */
 final class Database {
 
@@ -39,7 +39,7 @@ final class Database {
     } else if (candidates.stream().findAny().isPresent()) {
       throw new SetupException(
           "The application has several DataSource beans, and none of them is primary.",
-          "Set fence.datasource to the name of the bean that Work is kept in.");
+          "Set fence.datasource to the name of the bean that the queue should use.");
     }
     throw new SetupException(
         "The application has no DataSource bean.",
@@ -50,27 +50,27 @@ final class Database {
     return source;
   }
 
-  /** Returns connections of another login to the same place: few and short, so without a pool. */
-  DataSource as(Login login) {
+  /** Returns an unpooled data source for the same database with other credentials. */
+  DataSource as(Credentials credentials) {
     PGSimpleDataSource other = new PGSimpleDataSource();
-    other.setUrl(ask(DatabaseMetaData::getURL));
-    other.setUser(login.username());
-    other.setPassword(login.password());
+    other.setUrl(readMetadata(DatabaseMetaData::getURL));
+    other.setUser(credentials.username());
+    other.setPassword(credentials.password());
     return other;
   }
 
-  /** Returns the login of the application. */
+  /** Returns the application's database role. */
   String user() {
-    return ask(DatabaseMetaData::getUserName);
+    return readMetadata(DatabaseMetaData::getUserName);
   }
 
-  private interface Question {
-    String of(DatabaseMetaData facts) throws SQLException;
+  private interface MetadataReader {
+    String of(DatabaseMetaData details) throws SQLException;
   }
 
-  private String ask(Question question) {
+  private String readMetadata(MetadataReader reader) {
     try (Connection connection = source.getConnection()) {
-      return question.of(connection.getMetaData());
+      return reader.of(connection.getMetaData());
     } catch (SQLException e) {
       throw new FenceException(Problem.STORE_UNAVAILABLE, null, e);
     }

@@ -4,7 +4,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.spring.FenceProperties.Login;
+import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.Retention;
 import dev.handofffence.spring.FenceProperties.WorkerSettings;
 import dev.handofffence.store.RetentionPolicy;
@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Gives an application with a PostgreSQL DataSource its queue and its worker. */
+/** Configures the queue, worker, operator and retention for a PostgreSQL DataSource. */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -53,7 +53,7 @@ class FenceAutoConfiguration {
     return new SchemaDeployment(properties, fenceDatabase);
   }
 
-  /** Depends on the deployment, which it does not use, so that it comes later. */
+  /** The unused deployment parameter ensures that the schema is migrated first. */
   @Bean
   @ConditionalOnMissingBean
   WorkQueue workQueue(
@@ -81,7 +81,7 @@ class FenceAutoConfiguration {
     return queue.build();
   }
 
-  /** The application's own settings of jOOQ hold in handoffs as well. */
+  /** Returns the application's jOOQ configuration, which also applies to handoffs. */
   private static Optional<Configuration> settings(ObjectProvider<DSLContext> jooq) {
     return Optional.ofNullable(jooq.getIfUnique()).map(DSLContext::configuration);
   }
@@ -97,10 +97,10 @@ class FenceAutoConfiguration {
       ObjectProvider<PlatformTransactionManager> managers,
       ObjectProvider<LifecycleProperties> lifecycle,
       Map<String, WorkExecutor<?, ?>> executors) {
-    ExecutorRules.refuseTransactions(executors);
-    TransactionManagers.of(fenceDatabase.source(), managers); // fails now rather than in a handoff
-    ShutdownTime shutdown =
-        ShutdownTime.within(
+    ExecutorValidator.rejectTransactional(executors);
+    TransactionManagers.of(fenceDatabase.source(), managers); // fail at startup
+    ShutdownTimeouts shutdown =
+        ShutdownTimeouts.within(
             lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase());
     Worker.Builder worker =
         Worker.builder(queue)
@@ -111,7 +111,7 @@ class FenceAutoConfiguration {
     Optional.ofNullable(settings.concurrency()).ifPresent(worker::concurrency);
     Optional.ofNullable(settings.name()).ifPresent(worker::name);
     Optional.ofNullable(properties.dispatcher())
-        .filter(Login::isUsable)
+        .filter(Credentials::isUsable)
         .map(fenceDatabase::as)
         .ifPresent(worker::dispatcher);
     return new ManagedWorker(worker);
@@ -122,20 +122,22 @@ class FenceAutoConfiguration {
   @ConditionalOnMissingBean
   WorkOperator workOperator(
       FenceProperties properties, Database fenceDatabase, SchemaDeployment fenceSchemaDeployment) {
-    Login login = properties.operator();
-    return WorkOperator.of(login == null ? fenceDatabase.source() : fenceDatabase.as(login));
+    Credentials credentials = properties.operator();
+    return WorkOperator.of(
+        credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials));
   }
 
-  /** Waits for the queue, and so for a schema that fits. */
+  /** The unused queue parameter ensures that the schema is validated first. */
   @Bean
-  @ConditionalOnProperty("fence.retention.keep-work")
-  RetentionRuns fenceRetention(
+  @ConditionalOnProperty("fence.retention.work-ttl")
+  RetentionScheduler fenceRetention(
       FenceProperties properties, Database fenceDatabase, WorkQueue queue) {
     Retention retention = properties.retention();
-    Login login = retention.login();
-    return new RetentionRuns(
-        StoreRetention.of(login == null ? fenceDatabase.source() : fenceDatabase.as(login)),
-        RetentionPolicy.of(Objects.requireNonNull(retention.keepWork()), retention.keepKeys()),
-        retention.every());
+    Credentials credentials = retention.credentials();
+    return new RetentionScheduler(
+        StoreRetention.of(
+            credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
+        RetentionPolicy.of(Objects.requireNonNull(retention.workTtl()), retention.keyTtl()),
+        retention.interval());
   }
 }

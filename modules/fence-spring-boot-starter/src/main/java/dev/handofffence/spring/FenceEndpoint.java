@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
-/** Says what needs attention: Work that is overdue, fails or is suspended, and who works. */
+/** Reports overdue, retrying and suspended jobs, and the active workers. */
 @Endpoint(id = "fence")
 final class FenceEndpoint {
 
-  /** Work that has been due for longer than this waits for more than the next free place. */
+  /** The queue lag above which a job is reported as overdue. */
   private static final Duration OVERDUE = Duration.ofMinutes(1);
 
   private static final Duration ALIVE = Duration.ofMinutes(1);
@@ -35,13 +35,13 @@ final class FenceEndpoint {
   public Map<String, Object> overview() {
     Map<String, Object> overview = new LinkedHashMap<>();
     if (worker != null) {
-      overview.put("worker", HealthFacts.details(worker.health()));
+      overview.put("worker", HealthMapper.details(worker.health()));
     }
     if (operator != null) {
       List<WorkCount> counts = operator.counts();
-      overview.put("overdue", those(counts, FenceEndpoint::isOverdue));
-      overview.put("failing", those(counts, FenceEndpoint::isFailing));
-      overview.put("suspended", those(counts, each -> each.state() == WorkState.SUSPENDED));
+      overview.put("overdue", summarize(counts, FenceEndpoint::isOverdue));
+      overview.put("retrying", summarize(counts, FenceEndpoint::isRetrying));
+      overview.put("suspended", summarize(counts, each -> each.state() == WorkState.SUSPENDED));
       overview.put(
           "workers",
           operator.workers().stream()
@@ -56,7 +56,7 @@ final class FenceEndpoint {
     return count.state() == WorkState.READY && count.age().compareTo(OVERDUE) > 0;
   }
 
-  private static boolean isFailing(WorkCount count) {
+  private static boolean isRetrying(WorkCount count) {
     return count.state() == WorkState.READY && count.code().isPresent();
   }
 
@@ -64,26 +64,26 @@ final class FenceEndpoint {
     return each.stoppedAt().isEmpty() && each.sinceHeartbeat().compareTo(ALIVE) < 0;
   }
 
-  private static List<Map<String, Object>> those(
-      List<WorkCount> counts, Predicate<WorkCount> which) {
-    return counts.stream().filter(which).map(FenceEndpoint::describe).toList();
+  private static List<Map<String, Object>> summarize(
+      List<WorkCount> counts, Predicate<WorkCount> filter) {
+    return counts.stream().filter(filter).map(FenceEndpoint::describe).toList();
   }
 
   private static Map<String, Object> describe(WorkCount count) {
-    Map<String, Object> facts = new LinkedHashMap<>();
-    facts.put("contract", count.contract());
-    count.code().ifPresent(code -> facts.put("code", code));
-    facts.put("count", count.count());
-    facts.put("oldest", count.age().toString());
-    return facts;
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("contract", count.contract());
+    count.code().ifPresent(code -> details.put("code", code));
+    details.put("count", count.count());
+    details.put("oldest", count.age().toString());
+    return details;
   }
 
   private static Map<String, Object> describe(WorkerView worker) {
-    Map<String, Object> facts = new LinkedHashMap<>();
-    facts.put("id", worker.workerId().toString());
-    facts.put("name", worker.displayName());
-    facts.put("startedAt", worker.startedAt().toString());
-    facts.put("draining", worker.drainRequestedAt().isPresent());
-    return facts;
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("id", worker.workerId().toString());
+    details.put("name", worker.displayName());
+    details.put("startedAt", worker.startedAt().toString());
+    details.put("draining", worker.drainRequestedAt().isPresent());
+    return details;
   }
 }

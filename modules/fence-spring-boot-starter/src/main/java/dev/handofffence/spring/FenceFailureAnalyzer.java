@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 
-/** Says in two sentences why the application does not start, and what helps. */
+/** Describes a startup failure and how to fix it. */
 final class FenceFailureAnalyzer implements FailureAnalyzer {
 
   @Override
@@ -25,36 +25,36 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       return new FailureAnalysis(setup.getMessage(), setup.fix(), setup);
     } else if (cause instanceof FenceException refused) {
       return new FailureAnalysis(refused.getMessage(), fix(refused.problem()), refused);
-    } else if (cause instanceof UnsupportedClassVersionError error && isOfJooq(error)) {
+    } else if (cause instanceof UnsupportedClassVersionError error && isJooqError(error)) {
       return new FailureAnalysis(
-          "The jOOQ of this application needs a newer Java than "
+          "The application's jOOQ version does not support Java "
               + Runtime.version().feature()
               + ": jOOQ 3.20 and later need Java 21.",
-          "Run the application on Java 21 or later, or set the property jooq.version of your build"
+          "Run the application on Java 21 or later, or set the build property jooq.version"
               + " to 3.19.39.",
           error);
     }
     return null;
   }
 
-  private static boolean isOfJooq(UnsupportedClassVersionError error) {
+  private static boolean isJooqError(UnsupportedClassVersionError error) {
     return String.valueOf(error.getMessage()).contains("org/jooq/");
   }
 
-  /** Names the property where there is one; the catalog speaks to applications without Spring. */
+  /** Prefers a fix in terms of Spring properties to the framework-neutral one. */
   private static String fix(Problem problem) {
     return switch (problem) {
       case SCHEMA_MISSING, SCHEMA_TOO_OLD, EPOCH_MISMATCH ->
-          "Set fence.schema=deploy, so that the application migrates the schema at its start, or"
-              + " call WorkStore.deploy() before it starts.";
+          "Set fence.schema.mode=deploy to migrate the schema at startup, or"
+              + " call WorkStore.deploy() beforehand.";
       case STORE_UNAVAILABLE ->
-          "Check spring.datasource.url, the network and the server. With fence.owner or"
-              + " fence.dispatcher also check their names and passwords.";
+          "Check spring.datasource.url, the network and the server. If fence.owner or"
+              + " fence.dispatcher is set, also check those credentials.";
       case STORE_MISMATCH ->
-          "Check spring.datasource.url and fence.store-id: the database is another one.";
+          "The database contains a different store. Check spring.datasource.url and fence.store-id.";
       case SCHEMA_INCONSISTENT ->
-          "With restricted logins set fence.schema=deploy and fence.owner once, which grants them."
-              + " Otherwise: "
+          "To grant privileges to restricted roles, start once with fence.schema.mode=deploy and"
+              + " fence.owner. Otherwise: "
               + problem.fix();
       default -> problem.fix();
     };

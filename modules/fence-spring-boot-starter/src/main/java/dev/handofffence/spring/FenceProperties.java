@@ -8,57 +8,79 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The settings of the application. The page for readers is {@code docs/spring.md}.
+ * Configuration properties. The parameter descriptions become the IDE metadata.
  *
- * @param datasource name of the bean; needed only where several are candidates
- * @param storeId pins the store, so that a copied database is refused
- * @param epoch pins the epoch; by default the one that is active at the start
+ * @param datasource Name of the DataSource bean to use if there are several candidates.
+ * @param storeId Expected store ID. Startup fails if the database contains a different store.
+ * @param epoch Expected epoch. Defaults to the epoch that is active at startup.
  */
 @ConfigurationProperties("fence")
 record FenceProperties(
-    @DefaultValue("check") Schema schema,
+    @DefaultValue Schema schema,
     @Nullable String datasource,
     @Nullable UUID storeId,
     @Nullable UUID epoch,
     @DefaultValue WorkerSettings worker,
     @DefaultValue HandoffSettings handoff,
     @DefaultValue Tracing tracing,
-    @Nullable Login owner,
-    @Nullable Login dispatcher,
-    @Nullable Login operator,
-    @Nullable Login viewer,
+    @Nullable Credentials owner,
+    @Nullable Credentials dispatcher,
+    @Nullable Credentials operator,
+    @Nullable Credentials viewer,
     @DefaultValue Retention retention,
     @DefaultValue Console console) {
 
-  /** Step of the start for the schema. */
-  enum Schema {
-    /** Migrates it, grants the logins and activates the first epoch. */
+  /**
+   * Schema settings.
+   *
+   * @param mode Whether to migrate the schema at startup or only validate it.
+   */
+  record Schema(@DefaultValue("check") SchemaMode mode) {}
+
+  /** The action taken on the schema at startup. */
+  enum SchemaMode {
+    /** Migrates the schema and grants privileges. */
     DEPLOY,
-    /** Refuses to start when it does not fit. */
+    /** Fails startup if the schema is missing or incompatible. */
     CHECK
   }
 
   /**
-   * How this process runs Work.
+   * Worker settings.
    *
-   * @param concurrency attempts at once; null for the default of the library
-   * @param name what operators see; null for the process id
+   * @param enabled Whether to run a worker in this process.
+   * @param concurrency Maximum concurrent attempts. Defaults to four per processor, limited by the
+   *     connection pool size.
+   * @param name Worker name shown to operators. Defaults to the process ID.
    */
   record WorkerSettings(
       @DefaultValue("true") boolean enabled,
       @Nullable Integer concurrency,
       @Nullable String name) {}
 
-  /** Timeouts of the handoff transactions that the library begins; null for the default. */
+  /**
+   * Timeouts for handoff transactions that the library begins.
+   *
+   * @param lockTimeout PostgreSQL lock_timeout. Defaults to the session's value, or 10 s if that is
+   *     0.
+   * @param statementTimeout PostgreSQL statement_timeout. Defaults to the session's value, or 30 s
+   *     if that is 0.
+   * @param idleTimeout PostgreSQL idle_in_transaction_session_timeout. Defaults to the session's
+   *     value, or 60 s if that is 0.
+   */
   record HandoffSettings(
       @Nullable Duration lockTimeout,
       @Nullable Duration statementTimeout,
       @Nullable Duration idleTimeout) {}
 
-  /** How the traces of an attempt and of its request belong together. */
+  /**
+   * Tracing settings.
+   *
+   * @param relation Whether the first attempt links to the enqueueing trace or continues it.
+   */
   record Tracing(@DefaultValue("link") Relation relation) {
 
-    /** As OpenTelemetry calls them. */
+    /** An OpenTelemetry span relationship. */
     enum Relation {
       LINK,
       PARENT
@@ -66,11 +88,13 @@ record FenceProperties(
   }
 
   /**
-   * A login of a hardened set-up.
+   * Credentials of a restricted database role.
    *
-   * @param password null when only the name is known here, so that it can be granted
+   * @param username Name of the database role.
+   * @param password Password of the role. Omit it if this process only grants privileges to the
+   *     role.
    */
-  record Login(String username, @Nullable String password) {
+  record Credentials(String username, @Nullable String password) {
 
     boolean isUsable() {
       return password != null;
@@ -78,39 +102,42 @@ record FenceProperties(
 
     @Override
     public String toString() {
-      return "Login[username=" + username + "]";
+      return "Credentials[username=" + username + "]";
     }
   }
 
   /**
-   * Removal of ended Work.
+   * Retention settings.
    *
-   * @param keepWork how long ended Work is kept; null to remove nothing
-   * @param keepKeys how long repeated requests are recognised
-   * @param username the login that removes; null for that of the application
+   * @param workTtl How long to keep finished jobs. If unset, retention is disabled.
+   * @param keyTtl How long to keep job keys for duplicate detection.
+   * @param interval Delay between retention runs.
+   * @param username Name of the retention role. Defaults to the application's role.
+   * @param password Password of the retention role.
    */
   record Retention(
-      @Nullable Duration keepWork,
-      @DefaultValue("365d") Duration keepKeys,
-      @DefaultValue("1h") Duration every,
+      @Nullable Duration workTtl,
+      @DefaultValue("365d") Duration keyTtl,
+      @DefaultValue("1h") Duration interval,
       @Nullable String username,
       @Nullable String password) {
 
-    @Nullable Login login() {
-      return username == null ? null : new Login(username, password);
+    @Nullable Credentials credentials() {
+      return username == null ? null : new Credentials(username, password);
     }
 
     @Override
     public String toString() {
-      return "Retention[keepWork=" + keepWork + ", keepKeys=" + keepKeys + ", every=" + every + "]";
+      return "Retention[workTtl=" + workTtl + ", keyTtl=" + keyTtl + ", interval=" + interval + "]";
     }
   }
 
   /**
-   * The pages for people on call.
+   * Console settings.
    *
-   * @param path where they are served; null for nowhere
-   * @param secret signs forms, the same in all processes; null for a random one
+   * @param path Path of the console, such as /admin/fence. If unset, the console is disabled.
+   * @param secret Key for signing forms: at least 32 characters, identical on all instances.
+   *     Defaults to a random key per process.
    */
   record Console(@Nullable String path, @DefaultValue Roles roles, @Nullable String secret) {
 
@@ -120,9 +147,15 @@ record FenceProperties(
     }
   }
 
-  /** Roles of the application that have a right in the console. */
+  /**
+   * Maps application roles to console permissions.
+   *
+   * @param view Roles that may view jobs.
+   * @param operate Roles that may view jobs and run operator commands.
+   * @param readPayloads Roles that may view jobs, including payloads, results and headers.
+   */
   record Roles(
-      @DefaultValue List<String> see,
-      @DefaultValue List<String> decide,
+      @DefaultValue List<String> view,
+      @DefaultValue List<String> operate,
       @DefaultValue List<String> readPayloads) {}
 }

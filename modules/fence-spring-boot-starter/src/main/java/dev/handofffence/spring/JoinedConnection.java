@@ -5,7 +5,7 @@ import javax.sql.DataSource;
 import org.jooq.ConnectionProvider;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
-/** Gives jOOQ the connection of the Spring transaction that is open on this thread. */
+/** Provides jOOQ with the connection of the current Spring transaction. */
 record JoinedConnection(DataSource database) implements ConnectionProvider {
 
   @Override

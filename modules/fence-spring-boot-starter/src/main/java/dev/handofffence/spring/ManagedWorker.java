@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * A worker that begins when the application is ready, and ends beside the requests of its web
- * server: before pools and other beans are closed.
+ * Ties a worker to the Spring lifecycle. It drains concurrently with the web server, before
+ * connection pools are closed.
  */
 final class ManagedWorker implements Worker, SmartLifecycle {
 
-  /** That of the web server's graceful shutdown, whose class has moved between Spring Boots. */
+  /** The web server's graceful shutdown phase. Spring's constant moved between Boot 3 and 4. */
   static final int PHASE = DEFAULT_PHASE - 1024;
 
   private final Worker.Builder settings;
@@ -25,7 +25,7 @@ final class ManagedWorker implements Worker, SmartLifecycle {
     this.settings = settings;
   }
 
-  /** Health before the start. */
+  /** The health of a worker that has not been started. */
   private record NotStarted() implements WorkerHealth {
 
     @Override
@@ -65,7 +65,7 @@ final class ManagedWorker implements Worker, SmartLifecycle {
     isRunning = true;
   }
 
-  /** Spring waits for the callback, and stops the other beans of the phase meanwhile. */
+  /** Stops asynchronously so that other beans in this phase can stop concurrently. */
   @Override
   public void stop(Runnable callback) {
     Thread thread =
@@ -104,9 +104,9 @@ final class ManagedWorker implements Worker, SmartLifecycle {
   }
 
   @Override
-  public boolean drain(Duration patience) {
+  public boolean drain(Duration timeout) {
     Worker started = worker;
-    return started == null || started.drain(patience);
+    return started == null || started.drain(timeout);
   }
 
   @Override

@@ -12,7 +12,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Counts and times Work where the application has a registry of Micrometer. */
+/** Registers metrics if the application has a Micrometer registry. */
 @AutoConfiguration(
     after = FenceAutoConfiguration.class,
     afterName = {
@@ -23,14 +23,14 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(MeterRegistry.class)
 class MetricsAutoConfiguration {
 
-  /** The queue finds it as a listener. */
+  /** Registered with the queue like any other listener bean. */
   @Bean
   @ConditionalOnMissingBean
   WorkMetrics workMetrics(MeterRegistry registry) {
     return new WorkMetrics(registry);
   }
 
-  /** Later, since worker and operator need the queue, which needs its listeners. */
+  /** Binds late to avoid a cycle: the worker needs the queue, which needs its listeners. */
   @Bean
   SmartInitializingSingleton fenceMetricsBinding(
       WorkMetrics metrics, ObjectProvider<Worker> worker, ObjectProvider<WorkOperator> operator) {

@@ -6,8 +6,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Whether this application may look at the Work of all tenants: with one login for everything, or
- * with that of the operator.
+ * Matches if the application can read all scopes, either with a single role or with the operator
+ * role's credentials.
  */
 final class OperatorAccess implements Condition {
 

@@ -11,12 +11,12 @@ import org.jooq.TransactionProvider;
 import org.jooq.exception.DataAccessException;
 
 /**
- * Makes {@code tx.transaction(..)} inside a transaction of Spring a savepoint: jOOQ's own provider
- * would commit what Spring has begun.
+ * Maps {@code tx.transaction(..)} to a savepoint. jOOQ's default provider would commit the
+ * enclosing Spring transaction.
  */
 record Savepoints(ConnectionProvider connections) implements TransactionProvider {
 
-  private record Begun(Savepoint savepoint) implements Transaction {}
+  private record ActiveSpan(Savepoint savepoint) implements Transaction {}
 
   private interface Step {
     void on(Connection connection) throws SQLException;
@@ -24,7 +24,7 @@ record Savepoints(ConnectionProvider connections) implements TransactionProvider
 
   @Override
   public void begin(TransactionContext context) {
-    run(connection -> context.transaction(new Begun(connection.setSavepoint())));
+    run(connection -> context.transaction(new ActiveSpan(connection.setSavepoint())));
   }
 
   @Override
@@ -38,7 +38,7 @@ record Savepoints(ConnectionProvider connections) implements TransactionProvider
   }
 
   private static Savepoint savepoint(TransactionContext context) {
-    return ((Begun) Objects.requireNonNull(context.transaction())).savepoint;
+    return ((ActiveSpan) Objects.requireNonNull(context.transaction())).savepoint;
   }
 
   private void run(Step step) {

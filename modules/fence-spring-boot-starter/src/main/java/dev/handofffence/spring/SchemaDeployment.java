@@ -1,7 +1,7 @@
 package dev.handofffence.spring;
 
-import dev.handofffence.spring.FenceProperties.Login;
-import dev.handofffence.spring.FenceProperties.Schema;
+import dev.handofffence.spring.FenceProperties.Credentials;
+import dev.handofffence.spring.FenceProperties.SchemaMode;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ final class SchemaDeployment implements InitializingBean {
 
   @Override
   public void afterPropertiesSet() {
-    if (properties.schema() == Schema.DEPLOY) {
+    if (properties.schema().mode() == SchemaMode.DEPLOY) {
       try {
         store().deploy();
       } catch (IllegalStateException e) {
@@ -31,47 +31,47 @@ final class SchemaDeployment implements InitializingBean {
 
   private static SetupException withoutFlyway() {
     return new SetupException(
-        "fence.schema=deploy needs Flyway, which the application does not have.",
-        "Add org.flywaydb:flyway-database-postgresql. Where Flyway must not migrate anything else,"
+        "fence.schema.mode=deploy requires Flyway, which is not on the class path.",
+        "Add org.flywaydb:flyway-database-postgresql. If the application has no migrations,"
             + " also set spring.flyway.enabled=false.");
   }
 
   private WorkStore store() {
-    Login owner = properties.owner();
+    Credentials owner = properties.owner();
     if (owner == null) {
-      refuseRestrictedLogins();
+      rejectRestrictedRoles();
       return WorkStore.of(database.source());
     }
-    DatabaseRoles logins =
+    DatabaseRoles roles =
         DatabaseRoles.of(
             database.user(),
             required("dispatcher", properties.dispatcher()).username(),
             required("operator", properties.operator()).username());
-    Login retention = properties.retention().login();
+    Credentials retention = properties.retention().credentials();
     if (retention != null) {
-      logins = logins.retention(retention.username());
+      roles = roles.retention(retention.username());
     }
-    Login viewer = properties.viewer();
+    Credentials viewer = properties.viewer();
     return WorkStore.of(database.as(owner))
-        .roles(viewer == null ? logins : logins.viewer(viewer.username()));
+        .roles(viewer == null ? roles : roles.viewer(viewer.username()));
   }
 
-  /** The application's login would own the schema, and could do what they are there to prevent. */
-  private void refuseRestrictedLogins() {
+  /** Without a separate owner, the runtime role would own the schema and be unrestricted. */
+  private void rejectRestrictedRoles() {
     if (properties.dispatcher() != null || properties.operator() != null) {
       throw new SetupException(
-          "fence.dispatcher and fence.operator are set, but not the login that owns the schema.",
-          "Set fence.owner.username and fence.owner.password, or use one login for everything.");
+          "fence.dispatcher or fence.operator is set, but fence.owner is not.",
+          "Set fence.owner.username and fence.owner.password, or use a single role.");
     }
   }
 
-  private static Login required(String name, @Nullable Login login) {
-    if (login == null) {
+  private static Credentials required(String name, @Nullable Credentials credentials) {
+    if (credentials == null) {
       throw new SetupException(
           "fence.owner is set, but not fence." + name + ".username.",
-          "Set the names of both, fence.dispatcher.username and fence.operator.username, so that"
-              + " they can be granted what they need.");
+          "Set both fence.dispatcher.username and fence.operator.username so that the"
+              + " deployment can grant their privileges.");
     }
-    return login;
+    return credentials;
   }
 }

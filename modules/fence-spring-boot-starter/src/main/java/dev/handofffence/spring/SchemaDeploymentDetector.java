@@ -3,7 +3,7 @@ package dev.handofffence.spring;
 import java.util.Set;
 import org.springframework.boot.sql.init.dependency.AbstractBeansOfTypeDatabaseInitializerDetector;
 
-/** Lets the beans that wait for the application's migrations wait for ours as well. */
+/** Makes beans that depend on database initialization wait for the library's migrations. */
 final class SchemaDeploymentDetector extends AbstractBeansOfTypeDatabaseInitializerDetector {
 
   @Override

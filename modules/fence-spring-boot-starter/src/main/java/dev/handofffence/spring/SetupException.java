@@ -2,12 +2,12 @@ package dev.handofffence.spring;
 
 import java.io.Serial;
 
-/** A set-up that cannot work, with the sentence that helps. */
+/** A configuration error with a suggested fix. */
 final class SetupException extends IllegalStateException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** The fix. */
+  /** The suggested fix. */
   private final String fix;
 
   SetupException(String problem, String fix) {

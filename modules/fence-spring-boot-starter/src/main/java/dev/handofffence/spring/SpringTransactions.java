@@ -15,10 +15,10 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Begins and joins Spring's transactions on the DataSource of the queue. */
+/** Begins and joins Spring transactions on the queue's DataSource. */
 final class SpringTransactions implements TransactionRunner {
 
-  /** Where a Configuration keeps the transaction that it belongs to. */
+  /** The key of the Spring transaction in a Configuration's data map. */
   private static final String STATUS = SpringTransactions.class.getName();
 
   private final DataSource database;
@@ -26,9 +26,10 @@ final class SpringTransactions implements TransactionRunner {
   private final Supplier<Configuration> settings;
 
   /**
-   * Asks for nothing yet: entity listeners may need the queue before there is a manager.
+   * Resolves dependencies lazily, because entity listeners may need the queue before the
+   * transaction manager exists.
    *
-   * @param settings of the application's jOOQ
+   * @param settings the application's jOOQ configuration
    */
   SpringTransactions(
       DataSource database,
@@ -41,7 +42,7 @@ final class SpringTransactions implements TransactionRunner {
   }
 
   @Override
-  @SuppressWarnings("NullAway") // null is what a body may answer
+  @SuppressWarnings("NullAway") // the callback may return null
   public <T> T inNewTransaction(TransactionalCallable<T> body) {
     TransactionTemplate transaction = new TransactionTemplate(manager.get());
     transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);

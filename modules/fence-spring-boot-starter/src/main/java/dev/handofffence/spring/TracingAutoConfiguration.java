@@ -9,7 +9,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Traces Work where the application has an OpenTelemetry. */
+/** Registers tracing if the application has an OpenTelemetry bean. */
 @AutoConfiguration(
     after = FenceAutoConfiguration.class,
     afterName = {
@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(OpenTelemetry.class)
 class TracingAutoConfiguration {
 
-  /** The queue finds it as a listener. */
+  /** Registered with the queue like any other listener bean. */
   @Bean
   @ConditionalOnMissingBean
   WorkTraces workTraces(FenceProperties properties, OpenTelemetry telemetry) {

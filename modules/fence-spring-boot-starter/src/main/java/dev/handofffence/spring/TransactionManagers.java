@@ -7,31 +7,30 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Finds the transaction manager of a DataSource among those of the application. */
+/** Finds the application's transaction manager for a DataSource. */
 final class TransactionManagers {
 
   private TransactionManagers() {}
 
-  /** Returns the primary one if it is for this DataSource, else the first that is. */
+  /** Returns the primary manager if it matches the DataSource, otherwise the first match. */
   static PlatformTransactionManager of(
       DataSource database, ObjectProvider<PlatformTransactionManager> all) {
     PlatformTransactionManager primary = all.getIfUnique();
     if (primary != null && manages(primary, database)) {
       return primary;
     }
-    List<PlatformTransactionManager> fitting =
+    List<PlatformTransactionManager> matching =
         all.orderedStream().filter(each -> manages(each, database)).toList();
-    if (fitting.isEmpty()) {
+    if (matching.isEmpty()) {
       throw new SetupException(
-          "No transaction manager of the application belongs to the DataSource that Work is kept"
-              + " in.",
+          "The application has no transaction manager for the queue's DataSource.",
           "Define a JdbcTransactionManager or JpaTransactionManager for this DataSource, or set"
               + " fence.datasource to the one that has a manager. JTA is not supported.");
     }
-    return fitting.get(0);
+    return matching.get(0);
   }
 
-  /** Those of JDBC, JPA and Hibernate have this property, but no type in common that has it. */
+  /** The JDBC, JPA and Hibernate managers expose their DataSource without a common interface. */
   private static boolean manages(PlatformTransactionManager manager, DataSource database) {
     BeanWrapperImpl properties = new BeanWrapperImpl(manager);
     return properties.isReadableProperty("dataSource")

@@ -1,4 +1,4 @@
-/** The library in an application on Spring Boot. Its beans have types of the library. */
+/** Spring Boot auto-configuration for the queue, worker, console, health checks and telemetry. */
 @NullMarked
 package dev.handofffence.spring;
 

@@ -25,24 +25,24 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** What a person on call sees, by HTTP, while the provider is down. */
+/** Tests the Actuator endpoints over HTTP during a provider outage. */
 class ActuatorTest {
 
   private static final List<String> METERS =
       List.of(
-          "fence_work_failing",
+          "fence_work_retrying",
           "fence_work_suspended",
-          "fence_work_overdue_seconds",
+          "fence_queue_lag_seconds",
           "fence_worker_healthy",
-          "fence_worker_busy",
+          "fence_worker_utilization",
           "fence_attempts_total",
           "fence_attempt_duration_seconds",
-          "fence_start_delay_seconds",
+          "fence_attempt_wait_seconds",
           "fence_handoffs_total",
           "fence_leases_lost_total");
 
-  private static final String FAILING =
-      "fence_work_failing{code=\"IllegalStateException\",contract=\"charge-card\"}";
+  private static final String RETRYING =
+      "fence_work_retrying{code=\"IllegalStateException\",contract=\"charge-card\"}";
   private static final String SUSPENDED =
       "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"}";
   private static final String SUCCEEDED =
@@ -63,7 +63,7 @@ class ActuatorTest {
             ShopApplication.class,
             DATABASE.settings(
                 "--server.port=0",
-                "--fence.schema=deploy",
+                "--fence.schema.mode=deploy",
                 "--management.endpoints.web.exposure.include=*",
                 "--management.endpoint.health.probes.enabled=true",
                 "--management.endpoint.health.show-details=always"));
@@ -98,7 +98,7 @@ class ActuatorTest {
   }
 
   @Test
-  void health_knowsTheWorkerAndLivenessDoesNot() {
+  void worker_contributesToHealthButNotLiveness() {
     Eventually.that(
         () -> {
           JsonNode fence = json("health").at("/components/fence");
@@ -108,7 +108,7 @@ class ActuatorTest {
     assertThat(get("health/liveness")).contains("UP").doesNotContain("fence");
   }
 
-  /** Returns the samples of the library, as Prometheus reads them, by name and labels. */
+  /** Returns the library's Prometheus samples, keyed by name and labels. */
   private static Map<String, Double> samples() {
     return get("prometheus")
         .lines()
@@ -118,7 +118,7 @@ class ActuatorTest {
   }
 
   @Test
-  void providerThatIsDown_isSeenUntilItIsBack() {
+  void providerOutage_isReportedUntilRecovery() {
     Orders orders = application.getBean(Orders.class);
     Bank bank = application.getBean(Bank.class);
     JdbcTemplate database = application.getBean(JdbcTemplate.class);
@@ -131,16 +131,16 @@ class ActuatorTest {
     orders.create("unpaid", 1);
     orders.create("withdrawn", 3);
     Set<String> seen = new HashSet<>();
-    Eventually.that( // those that are being tried again just then are not counted
+    Eventually.that( // running retries are not counted
         () -> {
           Map<String, Double> now = samples();
-          assertThat(now).containsKeys(FAILING, RETRIED);
+          assertThat(now).containsKeys(RETRYING, RETRIED);
           seen.addAll(now.keySet());
         });
     assertThat(json("fence").at("/workers/0/name").asText()).isNotBlank();
-    Eventually.that( // not while it is tried again
+    Eventually.that( // absent while a retry is running
         () ->
-            assertThat(json("fence").at("/failing/0").toString())
+            assertThat(json("fence").at("/retrying/0").toString())
                 .contains("\"charge-card\"", "\"IllegalStateException\""));
 
     database.update("update customer set may_charge = false where id = 3");
@@ -151,7 +151,7 @@ class ActuatorTest {
             assertThat(samples())
                 .containsEntry(SUCCEEDED, 2.0)
                 .containsEntry(SUSPENDED, 1.0)
-                .doesNotContainKey(FAILING));
+                .doesNotContainKey(RETRYING));
 
     seen.addAll(samples().keySet());
     assertThat(seen.stream().map(ActuatorTest::meter).distinct())

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Two instances of an application that is deployed for the first time. */
+/** Starts two application instances concurrently on an empty database. */
 class ConcurrentStartTest {
 
-  /** More than one for a longer look: {@code -Dfence.test.rounds=20}. */
+  /** Increase for a stress test: {@code -Dfence.test.rounds=20}. */
   private static final int ROUNDS = Integer.getInteger("fence.test.rounds", 1);
 
   @Test
-  void emptyDatabase_letsBothComeUp() {
+  void emptyDatabase_bothInstancesStart() {
     for (int round = 0; round < ROUNDS; round++) {
       TestDatabase database = TestDatabase.create();
       CyclicBarrier together = new CyclicBarrier(2);
@@ -42,6 +42,6 @@ class ConcurrentStartTest {
     }
     return SpringApplication.run(
         ShopApplication.class,
-        database.settings("--spring.main.web-application-type=none", "--fence.schema=deploy"));
+        database.settings("--spring.main.web-application-type=none", "--fence.schema.mode=deploy"));
   }
 }

@@ -46,12 +46,12 @@ import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
 
-/** The console inside an application with Spring Security, restricted logins and a context path. */
+/** Tests the console with Spring Security, restricted roles and a context path. */
 class ConsoleTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
   private static final String BASE = "/shop/admin/fence";
-  private static final String NOBODY = "";
+  private static final String ANONYMOUS = "";
   private static final Pattern FIELD =
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
@@ -60,7 +60,7 @@ class ConsoleTest {
   private final HttpClient browser =
       HttpClient.newBuilder().cookieHandler(new CookieManager()).build();
 
-  /** Everybody gets in, so that the console itself has to refuse. */
+  /** Permits all requests so that the console's own access check is tested. */
   @EnableAutoConfiguration
   @EnableWebSecurity
   static class Application {
@@ -91,13 +91,13 @@ class ConsoleTest {
                 "--server.port=0",
                 "--server.servlet.context-path=/shop",
                 "--spring.flyway.enabled=false",
-                "--fence.schema=deploy",
+                "--fence.schema.mode=deploy",
                 "--fence.console.path=/admin/fence",
-                "--fence.console.roles.see=SUPPORT",
-                "--fence.console.roles.decide=PAYMENTS,DIRECTORS"));
+                "--fence.console.roles.view=SUPPORT",
+                "--fence.console.roles.operate=PAYMENTS,DIRECTORS"));
     for (String service : List.of("owner", "dispatcher", "operator", "viewer")) {
       String role = "fence_console_" + service;
-      DATABASE.createLogin(role);
+      DATABASE.createRole(role);
       settings.add("--fence." + service + ".username=" + role);
       settings.add("--fence." + service + ".password=" + TestDatabase.PASSWORD);
     }
@@ -113,7 +113,7 @@ class ConsoleTest {
   }
 
   @Test
-  void decision_passesTheFilterOfSpringSecurityAndIsRecordedWithTheName() {
+  void command_passesTheCsrfFilterAndRecordsTheActor() {
     UUID work = accept("order-1");
     HttpResponse<String> page = get("anna", "/work/" + work);
     assertThat(page.body()).contains("href=\"" + BASE + "/console.css\"");
@@ -124,12 +124,12 @@ class ConsoleTest {
     assertThat(get("vera", "/work/" + work).body()).contains("anna: ordered by mistake");
     form.remove("_csrf");
     assertThat(post("anna", "/work/" + work, form).statusCode())
-        .as("the filter is at work")
+        .as("the CSRF filter is active")
         .isEqualTo(403);
   }
 
   @Test
-  void everyPage_keepsItsStrictPolicy() {
+  void everyPage_keepsItsContentSecurityPolicy() {
     assertThat(get("vera", "/").headers().allValues("Content-Security-Policy"))
         .singleElement()
         .asString()
@@ -139,7 +139,7 @@ class ConsoleTest {
   }
 
   @Test
-  void personWhoMaySee_isServedWithTheLoginOfTheViewer() {
+  void readOnlyUser_usesTheViewerRole() {
     assertThat(get("vera", "").statusCode()).isEqualTo(200);
     DATABASE.execute("alter role fence_console_viewer nologin");
     try {
@@ -151,14 +151,14 @@ class ConsoleTest {
   }
 
   @Test
-  void othersAreRefused_withTheSentenceThatHelps() {
+  void unauthorizedUser_isRejectedWithAnExplanation() {
     HttpResponse<String> customer = get("carl", "/work");
     assertThat(customer.statusCode()).isEqualTo(403);
     assertThat(customer.body()).startsWith("carl may not").contains("fence.console.roles");
 
-    HttpResponse<String> unknown = get(NOBODY, "/work");
+    HttpResponse<String> unknown = get(ANONYMOUS, "/work");
     assertThat(unknown.statusCode()).isEqualTo(403);
-    assertThat(unknown.body()).contains("Nobody is logged in");
+    assertThat(unknown.body()).contains("Authentication required");
   }
 
   @ParameterizedTest
@@ -169,7 +169,7 @@ class ConsoleTest {
     "fence.dispatcher.username, x, fence.operator.password",
     "spring.mvc.servlet.path, /api, server.servlet.context-path",
   })
-  void wrongSetting_endsTheStartWithItsFix(String setting, String value, String fix) {
+  void invalidProperty_failsStartupWithAFix(String setting, String value, String fix) {
     assertThat(refusal(Map.of(setting, value))).contains(fix);
   }
 
@@ -225,7 +225,7 @@ class ConsoleTest {
 
   private HttpResponse<String> send(HttpRequest.Builder request, String user, String path) {
     String port = application.getEnvironment().getProperty("local.server.port");
-    if (!user.equals(NOBODY)) {
+    if (!user.equals(ANONYMOUS)) {
       String login =
           Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
       request.header("Authorization", "Basic " + login);
@@ -242,7 +242,7 @@ class ConsoleTest {
     }
   }
 
-  /** Returns the form of a page, filled in to cancel. */
+  /** Returns the page's form, filled in to cancel the job. */
   private static Map<String, String> form(HttpResponse<String> page) {
     Map<String, String> form = new HashMap<>();
     FIELD.matcher(page.body()).results().forEach(field -> form.put(field.group(1), field.group(2)));

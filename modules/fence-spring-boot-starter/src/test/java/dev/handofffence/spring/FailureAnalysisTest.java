@@ -19,30 +19,30 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
-/** Each wrong set-up ends the start with the sentence that helps. */
+/** Checks that each configuration error fails startup with a suggested fix. */
 class FailureAnalysisTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
 
-  private static final Map<String, Object> DEPLOY = Map.of("fence.schema", "deploy");
+  private static final Map<String, Object> DEPLOY = Map.of("fence.schema.mode", "deploy");
 
-  private static FailureAnalysis analyse(Throwable failure) {
+  private static FailureAnalysis analyze(Throwable failure) {
     FailureAnalysis analysis = new FenceFailureAnalyzer().analyze(failure);
     return Objects.requireNonNull(analysis, () -> "no analysis of " + failure);
   }
 
   private static FailureAnalysis startWith(Map<String, Object> settings, Class<?>... beans) {
-    return analyse(catchThrowable(() -> SmallContext.start(DATABASE, settings, beans).close()));
+    return analyze(catchThrowable(() -> SmallContext.start(DATABASE, settings, beans).close()));
   }
 
   @Test
-  void databaseWithoutSchema_isToldOfTheProperty() {
+  void missingSchema_suggestsDeployMode() {
     TestDatabase empty = TestDatabase.create();
     FailureAnalysis analysis =
-        analyse(
+        analyze(
             catchThrowable(() -> SmallContext.start(empty, Map.of(), OneDatabase.class).close()));
     assertThat(analysis.getDescription()).startsWith("DUR400");
-    assertThat(analysis.getAction()).startsWith("Set fence.schema=deploy");
+    assertThat(analysis.getAction()).startsWith("Set fence.schema.mode=deploy");
   }
 
   @Component("chargeCard")
@@ -104,31 +104,32 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void ownerWithoutTheOtherLogins_isTold() {
-    Map<String, Object> settings = Map.of("fence.schema", "deploy", "fence.owner.username", "x");
+  void ownerWithoutOtherRoles_isRejected() {
+    Map<String, Object> settings =
+        Map.of("fence.schema.mode", "deploy", "fence.owner.username", "x");
     assertThat(startWith(settings, OneDatabase.class).getAction())
         .contains("fence.dispatcher.username");
   }
 
   @Test
-  void jooqForANewerJava_namesBothWaysOut() {
+  void incompatibleJooq_suggestsBothFixes() {
     Throwable failure =
         new BeanCreationException(
             "workQueue",
             new UnsupportedClassVersionError(
                 "org/jooq/DSLContext has been compiled by a more recent version"));
-    assertThat(analyse(failure).getAction()).contains("Java 21").contains("3.19");
+    assertThat(analyze(failure).getAction()).contains("Java 21").contains("3.19");
   }
 
   @Test
   void everyProblem_hasAnAction() {
     for (Problem problem : Problem.values()) {
-      assertThat(analyse(new FenceException(problem)).getAction()).isNotBlank();
+      assertThat(analyze(new FenceException(problem)).getAction()).isNotBlank();
     }
   }
 
   @Test
-  void failuresOfOthers_areLeftToOthers() {
+  void unrelatedFailure_isNotAnalyzed() {
     assertThat(new FenceFailureAnalyzer().analyze(new IllegalStateException("x"))).isNull();
   }
 }

@@ -48,7 +48,7 @@ class HandoffSettingsTest {
   void handoff_usesTheConfiguredTimeoutsAndListeners() {
     Map<String, Object> properties =
         Map.of(
-            "fence.schema",
+            "fence.schema.mode",
             "deploy",
             "fence.handoff.lock-timeout",
             "2m",

@@ -7,7 +7,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.springframework.stereotype.Component;
 
-/** An executor that needs no table of the application. */
+/** An executor that uses no application tables. */
 @Component
 class Ping implements WorkExecutor<String, String> {
 

@@ -26,7 +26,8 @@ class PlainFlywayTest {
         .migrate();
 
     try (var context =
-        SmallContext.start(database, Map.of("fence.schema", mode), OneDatabase.class, Ping.class)) {
+        SmallContext.start(
+            database, Map.of("fence.schema.mode", mode), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
       Eventually.that(

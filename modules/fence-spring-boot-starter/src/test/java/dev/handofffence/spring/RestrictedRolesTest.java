@@ -11,18 +11,18 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** A hardened set-up: the application's login owns nothing, and each service has its own. */
+/** Tests a setup with a restricted database role for each service. */
 class RestrictedRolesTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
 
   private static Map<String, Object> settings() {
     Map<String, Object> settings = new HashMap<>();
-    settings.put("fence.schema", "deploy");
-    settings.put("fence.retention.keep-work", "30d");
+    settings.put("fence.schema.mode", "deploy");
+    settings.put("fence.retention.work-ttl", "30d");
     for (String service : List.of("owner", "dispatcher", "operator", "retention")) {
       String role = "fence_spring_" + service;
-      DATABASE.createLogin(role);
+      DATABASE.createRole(role);
       settings.put("fence." + service + ".username", role);
       settings.put("fence." + service + ".password", TestDatabase.PASSWORD);
     }
@@ -31,7 +31,7 @@ class RestrictedRolesTest {
   }
 
   @Test
-  void eachLogin_isGrantedAndUsed() {
+  void eachRole_isGrantedAndUsed() {
     try (var context = SmallContext.start(DATABASE, settings(), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));

@@ -23,7 +23,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
-/** A shop as a user would write it: an order, its payment, and a provider that counts. */
+/** A sample application with orders, a payment executor and a provider that counts calls. */
 @SpringBootApplication
 @ComponentScan(useDefaultFilters = false) // tests import what they need
 @Import({
@@ -43,7 +43,7 @@ class ShopApplication {
 
     String charge(UUID key) {
       if (isDown) {
-        throw new IllegalStateException("no answer");
+        throw new IllegalStateException("no response");
       }
       return "ch_" + calls.merge(key, 1, Integer::sum);
     }

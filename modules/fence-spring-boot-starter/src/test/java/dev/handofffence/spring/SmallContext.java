@@ -10,12 +10,12 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** An application of a few beans, which starts in a moment. */
+/** A minimal application context that starts quickly. */
 final class SmallContext {
 
   private SmallContext() {}
 
-  /** What Spring Boot would give an application with one DataSource. */
+  /** The beans that Spring Boot configures for a single DataSource. */
   static class OneDatabase {
 
     @Bean

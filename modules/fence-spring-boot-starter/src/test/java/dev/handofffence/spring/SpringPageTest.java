@@ -23,10 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/**
- * Does what docs/spring.md says, with the database of this test, and compiles the bean of
- * docs/console.md.
- */
+/** Runs the application in docs/spring.md and compiles the bean in docs/console.md. */
 class SpringPageTest {
 
   private static final Path PAGES = Path.of("../..", "docs");
@@ -86,7 +83,7 @@ class SpringPageTest {
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
   }
 
-  /** This module has migrations of another shop. */
+  /** Disables Flyway because the test class path contains unrelated migrations. */
   private static ConfigurableApplicationContext start(Path folder, ClassLoader loader)
       throws ReflectiveOperationException {
     Class<?> shop = loader.loadClass("shop.Shop");

@@ -24,7 +24,7 @@ import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Handoffs and acceptances in the transactions of JPA, the most particular of the managers. */
+/** Tests the transaction integration with JPA, which also requires flushing. */
 class SpringTransactionsTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
@@ -78,13 +78,13 @@ class SpringTransactionsTest {
   }
 
   @Test
-  void settingsOfTheApplication_learnNothingOfTheTransaction() {
+  void applicationConfiguration_isNotModified() {
     assertThat(transactions.<Integer>inNewTransaction(tx -> tx.data().size())).isEqualTo(1);
     assertThat(settings.data()).isEmpty();
   }
 
   @Test
-  void transactionOfTheThread_isJoined() {
+  void currentTransaction_isJoined() {
     assertThat(transactions.current()).isEmpty();
     new TransactionTemplate(manager)
         .executeWithoutResult(
@@ -96,7 +96,7 @@ class SpringTransactionsTest {
   }
 
   @Test
-  void transactionInsideOfIt_isASavepoint() {
+  void nestedTransaction_usesASavepoint() {
     transactions.inNewTransaction(
         tx -> {
           tx.dsl().execute("insert into note values ('kept')");

@@ -20,7 +20,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataIntegrityViolationException;
 
-/** What an application has that adds the starter and two lines of settings. */
+/** Tests the starter with minimal configuration. */
 class StarterTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();
@@ -31,7 +31,8 @@ class StarterTest {
     application =
         SpringApplication.run(
             ShopApplication.class,
-            DATABASE.settings("--spring.main.web-application-type=none", "--fence.schema=deploy"));
+            DATABASE.settings(
+                "--spring.main.web-application-type=none", "--fence.schema.mode=deploy"));
   }
 
   @AfterAll
@@ -46,13 +47,13 @@ class StarterTest {
   }
 
   @Test
-  void order_isChargedAndTold() {
+  void order_isChargedAndUpdated() {
     bean(Orders.class).create("order-1", 1);
     Eventually.that(() -> assertThat(bean(Orders.class).payment("order-1")).isEqualTo("ch_1"));
   }
 
   @Test
-  void customerWithoutAuthorisation_isNotCharged() {
+  void unauthorizedCustomer_isNotCharged() {
     bean(Orders.class).create("order-2", 2);
     Eventually.that(
         () -> assertThat(bean(Orders.class).payment("order-2")).isEqualTo("not_authorized"));
@@ -61,14 +62,14 @@ class StarterTest {
   }
 
   @Test
-  void rolledBackOrder_leavesNoWork() {
+  void rolledBackOrder_leavesNoJob() {
     assertThatThrownBy(() -> bean(Orders.class).create("order-3", 99))
         .isInstanceOf(DataIntegrityViolationException.class);
     assertThat(bean(WorkQueue.class).find(ChargeCard.CONTRACT, "order-3")).isEmpty();
   }
 
   @Test
-  void acceptanceWithoutTransaction_isRefused() {
+  void enqueueWithoutTransaction_isRejected() {
     assertThatThrownBy(() -> bean(Orders.class).createWithoutTransaction("order-4"))
         .isInstanceOfSatisfying(
             FenceException.class,
@@ -76,7 +77,7 @@ class StarterTest {
   }
 
   @Test
-  void beansOfTheApplication_areItsOwn() {
+  void applicationBeans_areNotReplaced() {
     assertThat(application.getBeanNamesForType(DataSource.class)).hasSize(1);
     assertThat(bean(Bank.class).calls).isNotNull();
   }

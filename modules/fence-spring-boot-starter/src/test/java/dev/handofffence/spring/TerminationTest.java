@@ -35,12 +35,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
-/** A process that is told to end while it calls the provider. */
+/** Sends SIGTERM to an application during a provider call. */
 class TerminationTest {
 
-  private static final long PATIENCE_SECONDS = 300;
+  private static final long TIMEOUT_SECONDS = 300;
 
-  /** The application, in a process of its own. */
+  /** The application that runs in the child process. */
   @EnableAutoConfiguration
   static class Application {
 
@@ -66,12 +66,12 @@ class TerminationTest {
 
         @Override
         public WorkExit<String> execute(WorkContext<String, String> work) {
-          return work.handOff(tx -> true).thenSend(key -> ask("/pay-out"));
+          return work.handOff(tx -> true).thenSend(key -> refresh("/pay-out"));
         }
       };
     }
 
-    /** Lets the provider answer only when the shutdown waits for the worker. */
+    /** Releases the provider's response once shutdown is waiting for the worker. */
     @EventListener
     void closing(ContextClosedEvent event) {
       Worker worker = event.getApplicationContext().getBean(Worker.class);
@@ -81,15 +81,15 @@ class TerminationTest {
                 while (worker.health().state() != WorkerHealth.State.DRAINING) {
                   Thread.onSpinWait();
                 }
-                tell("/closing");
+                signal("/closing");
               });
       thread.setDaemon(true);
       thread.start();
     }
 
-    private void tell(String path) {
+    private void signal(String path) {
       try {
-        ask(path);
+        refresh(path);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       } catch (InterruptedException e) {
@@ -97,7 +97,7 @@ class TerminationTest {
       }
     }
 
-    private String ask(String path) throws IOException, InterruptedException {
+    private String refresh(String path) throws IOException, InterruptedException {
       return HttpClient.newHttpClient()
           .send(
               HttpRequest.newBuilder(URI.create(provider + path)).build(), BodyHandlers.ofString())
@@ -113,9 +113,9 @@ class TerminationTest {
     HttpServer provider = provider(sending, closing);
     Process application = start(database, provider.getAddress().getPort());
     try {
-      assertThat(sending.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+      assertThat(sending.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
       application.destroy(); // SIGTERM
-      assertThat(application.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+      assertThat(application.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     } finally {
       application.destroyForcibly();
       provider.stop(0);
@@ -128,7 +128,7 @@ class TerminationTest {
         .isEqualTo(WorkState.SUCCEEDED);
   }
 
-  /** Answers the payment only when it is told that the application closes. */
+  /** Delays the payment response until the application is shutting down. */
   private static HttpServer provider(CountDownLatch sending, CountDownLatch closing)
       throws IOException {
     HttpServer server =
@@ -153,7 +153,7 @@ class TerminationTest {
 
   private static void await(CountDownLatch latch) {
     try {
-      latch.await(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      latch.await(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -171,7 +171,7 @@ class TerminationTest {
                 "--spring.main.web-application-type=none",
                 "--spring.main.keep-alive=true",
                 "--spring.flyway.enabled=false",
-                "--fence.schema=deploy",
+                "--fence.schema.mode=deploy",
                 "--provider=http://localhost:" + provider)));
     return new ProcessBuilder(command).inheritIO().start();
   }

@@ -7,7 +7,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An empty database with a login that owns it, as a hosted PostgreSQL gives one. */
+/** An empty database owned by an ordinary role, as on a managed PostgreSQL service. */
 record TestDatabase(String name) {
 
   static final String PASSWORD = "test";
@@ -20,7 +20,7 @@ record TestDatabase(String name) {
 
   static TestDatabase create() {
     TestDatabase database = new TestDatabase(PostgresServer.shared().createDatabase());
-    database.createLogin(database.login());
+    database.createRole(database.login());
     database.execute("alter database " + database.name + " owner to " + database.login());
     return database;
   }
@@ -29,8 +29,8 @@ record TestDatabase(String name) {
     return "fence_spring_app";
   }
 
-  /** Roles belong to the whole server, and other tests need the same ones. */
-  void createLogin(String role) {
+  /** Tolerates an existing role, because roles are shared across the cluster. */
+  void createRole(String role) {
     execute(
         "do $$ begin create role "
             + role
@@ -50,8 +50,8 @@ record TestDatabase(String name) {
   }
 
   /**
-   * Returns the settings of an application that uses it, followed by others. Spring Security is on
-   * the class path for one test, and would ask for a login in all.
+   * Returns the application arguments for this database, followed by the given ones. Disables
+   * Spring Security, which only the console test needs.
    */
   String[] settings(String... others) {
     List<String> all =

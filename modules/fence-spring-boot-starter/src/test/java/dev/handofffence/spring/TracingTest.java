@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.Bean;
 
-/** An application with OpenTelemetry. */
+/** Tests the OpenTelemetry auto-configuration. */
 class TracingTest {
 
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -23,13 +23,14 @@ class TracingTest {
 
     @Bean
     OpenTelemetry openTelemetry() {
-      return OpenTelemetry.noop(); // hands on the trace that is current
+      return OpenTelemetry.noop(); // propagates the current trace
     }
   }
 
   @Test
-  void acceptedWork_keepsTheTraceOfItsRequest() {
-    Map<String, Object> settings = Map.of("fence.schema", "deploy", "fence.worker.enabled", false);
+  void enqueuedJob_storesTheTraceContext() {
+    Map<String, Object> settings =
+        Map.of("fence.schema.mode", "deploy", "fence.worker.enabled", false);
     try (var context =
         SmallContext.start(
             TestDatabase.create(), settings, OneDatabase.class, Telemetry.class, Ping.class)) {

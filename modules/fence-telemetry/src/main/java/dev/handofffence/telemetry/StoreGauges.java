@@ -23,75 +23,75 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gauges of the store: one query for all of them, on a thread of its own. */
+/** Store-wide gauges, refreshed by a single query on a background thread. */
 final class StoreGauges implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.metrics");
 
-  private static final long PAUSE_NANOS = Duration.ofSeconds(15).toNanos();
+  private static final long INTERVAL_NANOS = Duration.ofSeconds(15).toNanos();
 
-  /** The query of a large store runs at most a twentieth of the time. */
-  private static final int LEAST_PAUSES = 20;
+  /** Limits the query to about 5% of elapsed time on a large store. */
+  private static final int MIN_IDLE_RATIO = 20;
 
   private final MultiGauge overdue;
-  private final MultiGauge failing;
+  private final MultiGauge retrying;
   private final MultiGauge suspended;
   private final Function<Optional<String>, String> bounded;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private boolean isAway;
+  private boolean isUnreachable;
 
   StoreGauges(MeterRegistry registry, Function<Optional<String>, String> bounded) {
     this.bounded = bounded;
     this.overdue =
-        MultiGauge.builder(WorkMetrics.OVERDUE)
-            .description("How long the oldest due Work has waited for a worker")
+        MultiGauge.builder(WorkMetrics.QUEUE_LAG)
+            .description("Time since the oldest ready job became due")
             .baseUnit("seconds")
             .register(registry);
-    this.failing =
-        MultiGauge.builder(WorkMetrics.FAILING)
-            .description("Works that wait for another try after a failed one")
+    this.retrying =
+        MultiGauge.builder(WorkMetrics.RETRYING)
+            .description("Jobs waiting for a retry")
             .register(registry);
     this.suspended =
         MultiGauge.builder(WorkMetrics.SUSPENDED)
-            .description("Works whose outcome a reconciler or a person must find out")
+            .description("Jobs waiting for a reconciler or an operator")
             .register(registry);
   }
 
   void start(WorkOperator operator) {
-    Thread thread = new Thread(() -> askAgainAndAgain(operator), "handoff-fence-metrics");
+    Thread thread = new Thread(() -> refreshPeriodically(operator), "handoff-fence-metrics");
     thread.setDaemon(true);
     thread.start();
   }
 
-  private void askAgainAndAgain(WorkOperator operator) {
+  private void refreshPeriodically(WorkOperator operator) {
     try {
-      long pause;
+      long interval;
       do {
-        long askedAt = System.nanoTime();
-        long took = ask(operator) ? System.nanoTime() - askedAt : 0;
-        pause = Math.max(PAUSE_NANOS, LEAST_PAUSES * took);
-      } while (!stopped.await(pause, TimeUnit.NANOSECONDS));
+        long startedAt = System.nanoTime();
+        long elapsed = refresh(operator) ? System.nanoTime() - startedAt : 0;
+        interval = Math.max(INTERVAL_NANOS, MIN_IDLE_RATIO * elapsed);
+      } while (!stopped.await(interval, TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /**
-   * Without an answer there are no numbers: old ones would say that all is well.
+   * Refreshes the gauges. Clears them on failure, because stale values would hide an outage.
    *
-   * @return whether the store could be reached: only then the time that it took says anything
+   * @return whether the store was reachable, so that the elapsed time reflects the query's cost
    */
-  private boolean ask(WorkOperator operator) {
+  private boolean refresh(WorkOperator operator) {
     try {
       show(operator.counts());
-      isAway = false;
+      isUnreachable = false;
       return true;
-    } catch (RuntimeException | Error e) { // its message may carry SQL
+    } catch (RuntimeException | Error e) { // the message may contain SQL
       show(List.of());
-      if (!isAway) {
-        LOG.warn("The store cannot be asked for its metrics: {}", e.getClass().getName());
+      if (!isUnreachable) {
+        LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
-      isAway = true;
+      isUnreachable = true;
       return !(e instanceof FenceException known && known.problem() == Problem.STORE_UNAVAILABLE);
     }
   }
@@ -106,7 +106,7 @@ final class StoreGauges implements AutoCloseable {
             .map(each -> Row.of(Tags.of("contract", each.getKey()), oldest(each.getValue())))
             .toList(),
         true);
-    failing.register(
+    retrying.register(
         rows(counts, each -> each.state() == WorkState.READY && each.code().isPresent()), true);
     suspended.register(rows(counts, each -> each.state() == WorkState.SUSPENDED), true);
   }
@@ -115,10 +115,10 @@ final class StoreGauges implements AutoCloseable {
     return counts.stream().mapToLong(each -> each.age().toMillis()).max().orElse(0) / 1000.0;
   }
 
-  private List<Row<?>> rows(List<WorkCount> counts, Predicate<WorkCount> which) {
+  private List<Row<?>> rows(List<WorkCount> counts, Predicate<WorkCount> filter) {
     Map<Tags, Long> numbers =
         counts.stream()
-            .filter(which)
+            .filter(filter)
             .collect(
                 groupingBy(
                     each ->

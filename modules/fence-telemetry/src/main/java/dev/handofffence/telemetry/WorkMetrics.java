@@ -16,45 +16,50 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Ten meters to alert on, tagged by contract and never by tenant, key or Work. Thread-safe.
+ * Publishes Micrometer metrics. Meters are tagged by contract, never by scope, key or job ID. This
+ * class is thread-safe.
  *
- * <p>Add it to the queue as a listener. {@link #watch(Worker)} and {@link #watch(WorkOperator)} add
- * what a worker and the store say.
+ * <pre>{@code
+ * WorkMetrics metrics = new WorkMetrics(registry);
+ * WorkQueue queue = WorkQueue.builder(dataSource).listener(metrics).build();
+ * Worker worker = Worker.builder(queue).register(executor).start();
+ * metrics.watch(worker).watch(WorkOperator.of(dataSource));
+ * }</pre>
  */
 public final class WorkMetrics implements WorkListener, AutoCloseable {
 
-  /** How long the oldest due Work has waited for a worker, in seconds. */
-  public static final String OVERDUE = "fence.work.overdue";
+  /** Gauge: seconds since the oldest ready job became due. */
+  public static final String QUEUE_LAG = "fence.queue.lag";
 
-  /** Number of Works that wait for another try after a failed one. */
-  public static final String FAILING = "fence.work.failing";
+  /** Gauge: jobs waiting for a retry. */
+  public static final String RETRYING = "fence.work.retrying";
 
-  /** Number of Works whose outcome a reconciler or a person must find out. */
+  /** Gauge: jobs waiting for a reconciler or an operator. */
   public static final String SUSPENDED = "fence.work.suspended";
 
-  /** 1 while this worker takes Work, otherwise 0. */
+  /** Gauge: 1 if the worker is healthy, otherwise 0. */
   public static final String HEALTHY = "fence.worker.healthy";
 
-  /** Share of this worker's places that are in use, 0 to 1. */
-  public static final String BUSY = "fence.worker.busy";
+  /** Gauge: the fraction of the worker's slots in use, from 0 to 1. */
+  public static final String UTILIZATION = "fence.worker.utilization";
 
-  /** Number of recorded attempts, by what became of the Work. */
+  /** Counter: recorded attempts, by outcome and code. */
   public static final String ATTEMPTS = "fence.attempts";
 
-  /** Time that executors took. */
+  /** Timer: the execution time of attempts. */
   public static final String DURATION = "fence.attempt.duration";
 
-  /** Time from the moment that Work was due until its executor began. */
-  public static final String DELAY = "fence.start.delay";
+  /** Timer: the time from a job's due time to the start of its attempt. */
+  public static final String WAIT = "fence.attempt.wait";
 
-  /** Number of handoffs, by how they were decided. */
+  /** Counter: handoffs, by result. */
   public static final String HANDOFFS = "fence.handoffs";
 
-  /** Number of attempts that lost their lease while they ran. */
+  /** Counter: attempts that lost their lease while running. */
   public static final String LEASES_LOST = "fence.leases.lost";
 
-  /** Applications choose the codes, so their number needs a bound. */
-  private static final int MOST_CODES = 100;
+  /** Bounds tag cardinality, because outcome codes are defined by the application. */
+  private static final int MAX_CODES = 100;
 
   private static final Duration[] BUCKETS = {
     Duration.ofMillis(100),
@@ -71,18 +76,28 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   private final Set<String> codes = ConcurrentHashMap.newKeySet();
   private final StoreGauges store;
 
+  /**
+   * Creates a listener to add to the queue.
+   *
+   * @param registry the registry to publish to
+   */
   public WorkMetrics(MeterRegistry registry) {
     this.registry = registry;
     this.store = new StoreGauges(registry, this::bounded);
   }
 
-  /** Adds what the worker of this process says about itself. */
+  /**
+   * Registers the health and utilization gauges.
+   *
+   * @param worker the worker of this process
+   * @return this instance
+   */
   public WorkMetrics watch(Worker worker) {
     Gauge.builder(HEALTHY, worker, each -> each.health().isHealthy() ? 1 : 0)
-        .description("1 while this worker takes Work")
+        .description("1 if the worker is healthy, otherwise 0")
         .register(registry);
-    Gauge.builder(BUSY, worker, each -> busy(each.health()))
-        .description("Share of this worker's places that are in use")
+    Gauge.builder(UTILIZATION, worker, each -> busy(each.health()))
+        .description("Fraction of the worker's slots in use")
         .register(registry);
     return this;
   }
@@ -92,18 +107,21 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   /**
-   * Adds what the store says about the Work of all tenants. A thread asks it every 15 seconds, or
-   * less often when the answer takes long; a scrape asks nothing.
+   * Registers the store-wide gauges. A background thread refreshes them every 15 seconds, or less
+   * often if the query is slow, until {@link #close()}. Scrapes never query the database.
+   *
+   * @param operator an operator that can read all scopes
+   * @return this instance
    */
   public WorkMetrics watch(WorkOperator operator) {
     store.start(operator);
     return this;
   }
 
-  /** Shows the lost leases as 0, since an increase from nothing is no increase to Prometheus. */
+  /** Also registers the lost-lease counter at 0 so that Prometheus detects its first increase. */
   @Override
   public void onAttemptStarted(Event event) {
-    timer(DELAY, "Time from due to begun", event).record(event.duration());
+    timer(WAIT, "Time from due time to attempt start", event).record(event.duration());
     leasesLost(event);
   }
 
@@ -116,7 +134,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   @Override
   public void onAttemptFinished(Event event) {
-    timer(DURATION, "Time that executors took", event).record(event.duration());
+    timer(DURATION, "Execution time of attempts", event).record(event.duration());
   }
 
   @Override
@@ -163,10 +181,10 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
     if (codes.contains(text)) {
       return text;
     }
-    return codes.size() < MOST_CODES && codes.add(text) ? text : "other";
+    return codes.size() < MAX_CODES && codes.add(text) ? text : "other";
   }
 
-  /** Stops asking the store. */
+  /** Stops refreshing the store-wide gauges. */
   @Override
   public void close() {
     store.close();

@@ -20,11 +20,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces Work from the request through the database to each attempt and its handoff.
+ * Creates OpenTelemetry spans for enqueueing, attempts and handoffs. The trace context is stored in
+ * the job's headers. This class is thread-safe.
  *
- * <p>The request leaves its trace in the headers of the Work. An attempt has a trace of its own
- * with a link to that of the request, since it may run days later. Add it to the queue as a
- * listener.
+ * <pre>{@code
+ * WorkQueue queue = WorkQueue.builder(dataSource).listener(WorkTraces.linked(telemetry)).build();
+ * }</pre>
  */
 public final class WorkTraces implements WorkListener {
 
@@ -39,13 +40,13 @@ public final class WorkTraces implements WorkListener {
   private static final AttributeKey<String> CODE = AttributeKey.stringKey("fence.code");
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
 
-  private static final int LONGEST_HEADER = 1_000;
+  private static final int MAX_HEADER_LENGTH = 1_000;
 
   private final Tracer tracer;
   private final boolean continues;
 
-  /** The attempt of each executor's thread. */
-  @SuppressWarnings("ThreadLocalUsage") // another listener has attempts of its own
+  /** The attempt that is running on the current thread. */
+  @SuppressWarnings("ThreadLocalUsage") // the state is per listener instance
   private final ThreadLocal<@Nullable Running> running = new ThreadLocal<>();
 
   private record Running(Span span, Scope scope) {}
@@ -55,12 +56,22 @@ public final class WorkTraces implements WorkListener {
     this.continues = continues;
   }
 
-  /** Begins a trace for each attempt, with a link to that of the request. */
+  /**
+   * Starts a new trace for each attempt, linked to the trace that enqueued the job.
+   *
+   * @param telemetry provides the tracer and propagators
+   * @return a listener to add to the queue
+   */
   public static WorkTraces linked(OpenTelemetry telemetry) {
     return new WorkTraces(telemetry.getTracer("dev.handofffence"), false);
   }
 
-  /** Lets the first attempt continue the trace of the request; later ones have a link to it. */
+  /**
+   * Continues the enqueueing trace in the first attempt. Retries start linked traces.
+   *
+   * @param telemetry provides the tracer and propagators
+   * @return a listener to add to the queue
+   */
   public static WorkTraces continued(OpenTelemetry telemetry) {
     return new WorkTraces(telemetry.getTracer("dev.handofffence"), true);
   }
@@ -77,7 +88,7 @@ public final class WorkTraces implements WorkListener {
     span.end();
     WorkRequest<P, R> traced = request;
     for (Map.Entry<String, String> header : headers.entrySet()) {
-      if (header.getValue().length() <= LONGEST_HEADER) {
+      if (header.getValue().length() <= MAX_HEADER_LENGTH) {
         traced = traced.header(header.getKey(), header.getValue());
       }
     }
@@ -85,7 +96,7 @@ public final class WorkTraces implements WorkListener {
   }
 
   @Override
-  @SuppressWarnings("MustBeClosedChecker") // exited closes it, on the same thread
+  @SuppressWarnings("MustBeClosedChecker") // closed by onAttemptFinished on the same thread
   public void onAttemptStarted(Event event) {
     Context request =
         W3CTraceContextPropagator.getInstance()
@@ -109,7 +120,7 @@ public final class WorkTraces implements WorkListener {
 
   @Override
   public void onHandoff(Event event) {
-    Instant now = Instant.now(); // a span has times of this machine
+    Instant now = Instant.now(); // spans use the local clock
     Span span =
         tracer
             .spanBuilder("handoff " + event.contract())
@@ -119,7 +130,7 @@ public final class WorkTraces implements WorkListener {
     span.end(now);
   }
 
-  /** Every exit but a success has a code, and is an error of the attempt. */
+  /** Marks the span as an error if the exit has a code, which all exits except success do. */
   @Override
   public void onAttemptFinished(Event event) {
     Running attempt = running.get();

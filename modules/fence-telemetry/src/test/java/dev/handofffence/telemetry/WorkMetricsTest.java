@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What Prometheus reads, and what the dashboard and the alert rules expect there. */
+/** Checks the Prometheus output against the dashboard and the alert rules. */
 class WorkMetricsTest {
 
   private static final Path MONITORING = Path.of("monitoring");
@@ -33,7 +33,7 @@ class WorkMetricsTest {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final WorkMetrics metrics = new WorkMetrics(registry);
 
-  /** A worker with a place in use. */
+  /** A worker with one slot in use. */
   private static final class Busy implements Worker, WorkerHealth {
 
     @Override
@@ -42,7 +42,7 @@ class WorkMetricsTest {
     }
 
     @Override
-    public boolean drain(Duration patience) {
+    public boolean drain(Duration timeout) {
       return true;
     }
 
@@ -80,14 +80,14 @@ class WorkMetricsTest {
     }
   }
 
-  private void everythingHappens() {
+  private void emitAllEvents() {
     metrics.watch(new Busy());
-    metrics.onAttemptStarted(Happened.success());
-    metrics.onHandoff(Happened.failure("prepared"));
-    metrics.onAttemptFinished(Happened.success());
-    metrics.onOutcomeRecorded(Happened.success());
-    metrics.onOutcomeRecorded(Happened.failure("provider_503"));
-    metrics.onLeaseLost(Happened.success());
+    metrics.onAttemptStarted(StubEvent.success());
+    metrics.onHandoff(StubEvent.failure("prepared"));
+    metrics.onAttemptFinished(StubEvent.success());
+    metrics.onOutcomeRecorded(StubEvent.success());
+    metrics.onOutcomeRecorded(StubEvent.failure("provider_503"));
+    metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.show(
           List.of(
@@ -116,34 +116,34 @@ class WorkMetricsTest {
 
   @Test
   void scrape_hasTheTenMeters() {
-    everythingHappens();
+    emitAllEvents();
     assertThat(registry.scrape())
         .contains(
-            "fence_work_overdue_seconds{contract=\"charge-card\"} 90.0",
-            "fence_work_failing{code=\"provider_503\",contract=\"charge-card\"} 2.0",
+            "fence_queue_lag_seconds{contract=\"charge-card\"} 90.0",
+            "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\"} 2.0",
             "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"} 1.0",
             "fence_worker_healthy 1.0",
-            "fence_worker_busy 0.25",
+            "fence_worker_utilization 0.25",
             "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"} 1.0",
             "fence_attempts_total{code=\"provider_503\",contract=\"charge-card\",outcome=\"retried\"}"
                 + " 1.0",
             "fence_attempt_duration_seconds_bucket{contract=\"charge-card\",le=\"0.5\"} 1",
-            "fence_start_delay_seconds_bucket{contract=\"charge-card\",le=\"0.1\"} 0",
+            "fence_attempt_wait_seconds_bucket{contract=\"charge-card\",le=\"0.1\"} 0",
             "fence_handoffs_total{code=\"prepared\",contract=\"charge-card\"} 1.0",
             "fence_leases_lost_total{contract=\"charge-card\"} 1.0")
         .doesNotContain("tenant-a", new UUID(1, 2).toString());
   }
 
   @Test
-  void lostLeases_areShownBeforeTheFirstOne() {
-    metrics.onAttemptStarted(Happened.success());
+  void lostLeaseCounter_startsAtZero() {
+    metrics.onAttemptStarted(StubEvent.success());
     assertThat(registry.scrape()).contains("fence_leases_lost_total{contract=\"charge-card\"} 0.0");
   }
 
   @Test
   void numberOfCodes_isBounded() {
     for (int i = 0; i < 1_000; i++) {
-      metrics.onOutcomeRecorded(Happened.failure("customer_" + i));
+      metrics.onOutcomeRecorded(StubEvent.failure("customer_" + i));
     }
     assertThat(registry.find(WorkMetrics.ATTEMPTS).counters()).hasSize(101);
     assertThat(registry.get(WorkMetrics.ATTEMPTS).tag("code", "other").counter().count())
@@ -151,12 +151,12 @@ class WorkMetricsTest {
   }
 
   @Test
-  void dashboardAndAlerts_nameOnlyWhatIsThere() throws IOException {
-    everythingHappens();
-    Set<String> there = names(registry.scrape());
+  void dashboardAndAlerts_referenceOnlyExistingMeters() throws IOException {
+    emitAllEvents();
+    Set<String> exported = names(registry.scrape());
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
-      assertThat(there).as(file).containsAll(named);
+      assertThat(exported).as(file).containsAll(named);
       assertThat(named).as(file).hasSize(10);
     }
   }

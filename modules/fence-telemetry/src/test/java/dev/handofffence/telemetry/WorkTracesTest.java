@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The trace of a request, and those of its attempts. */
+/** Tests how attempt traces relate to the enqueueing trace. */
 class WorkTracesTest {
 
   private final InMemorySpanExporter exporter = InMemorySpanExporter.create();
@@ -29,7 +29,7 @@ class WorkTracesTest {
                   .build())
           .build();
 
-  /** Accepts within a span of the application and returns the headers that are stored. */
+  /** Enqueues within an application span and returns the job's headers. */
   private Map<String, String> accept(WorkTraces traces) {
     Span checkout = telemetry.getTracer("shop").spanBuilder("checkout").startSpan();
     try (Scope current = checkout.makeCurrent()) {
@@ -45,8 +45,8 @@ class WorkTracesTest {
 
   private static void run(
       WorkTraces traces, int attempt, String code, Map<String, String> headers) {
-    Happened event =
-        new Happened(
+    StubEvent event =
+        new StubEvent(
             attempt, Optional.empty(), Optional.of(code).filter(c -> !c.isEmpty()), headers);
     traces.onAttemptStarted(event);
     traces.onHandoff(event);
@@ -74,7 +74,7 @@ class WorkTracesTest {
   }
 
   @Test
-  void firstAttempt_continuesTheTraceIfWanted() {
+  void firstAttempt_continuesTheTraceIfConfigured() {
     WorkTraces traces = WorkTraces.continued(telemetry);
     Map<String, String> headers = accept(traces);
     run(traces, 1, "provider_503", headers);
@@ -87,7 +87,7 @@ class WorkTracesTest {
   }
 
   @Test
-  void workWithoutATrace_hasOneOfItsOwn() {
+  void jobWithoutTraceContext_startsANewTrace() {
     run(WorkTraces.linked(telemetry), 1, "", Map.of());
     assertThat(span("process charge-card").getLinks()).isEmpty();
   }

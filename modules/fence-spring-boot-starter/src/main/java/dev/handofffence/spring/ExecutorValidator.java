@@ -8,16 +8,16 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.util.ClassUtils;
 
-/** Refuses executors that cannot work, by the name of their bean. */
-final class ExecutorRules {
+/** Validates executor beans at startup. */
+final class ExecutorValidator {
 
   private static final Method EXECUTE =
       ClassUtils.getMethod(WorkExecutor.class, "execute", WorkContext.class);
 
-  private ExecutorRules() {}
+  private ExecutorValidator() {}
 
-  /** A transaction around the whole attempt would hold its locks while the provider is called. */
-  static void refuseTransactions(Map<String, WorkExecutor<?, ?>> executors) {
+  /** A transaction around the whole attempt would hold its locks during the provider call. */
+  static void rejectTransactional(Map<String, WorkExecutor<?, ?>> executors) {
     var transactions = new AnnotationTransactionAttributeSource(false);
     executors.forEach(
         (name, executor) -> {
@@ -29,7 +29,7 @@ final class ExecutorRules {
                     + "' ("
                     + type.getName()
                     + ") runs in a transaction: @Transactional is on its class or on execute.",
-                "Remove @Transactional. work.handOff(..) begins the transaction of the decision and"
+                "Remove @Transactional. work.handOff(..) begins its own transaction and"
                     + " commits it before the provider is called.");
           }
         });

@@ -13,35 +13,35 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
-/** Removes what ended long ago, again and again. Several processes may do so at once. */
-final class RetentionRuns implements SmartInitializingSingleton, DisposableBean {
+/** Purges expired jobs and keys periodically. Safe to run in several processes concurrently. */
+final class RetentionScheduler implements SmartInitializingSingleton, DisposableBean {
 
-  private static final Logger LOG = LoggerFactory.getLogger(RetentionRuns.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RetentionScheduler.class);
   private static final int ROWS_OF_A_PASS = 10_000;
 
   private final StoreRetention retention;
   private final RetentionPolicy policy;
-  private final Duration pause;
+  private final Duration interval;
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  RetentionRuns(StoreRetention retention, RetentionPolicy policy, Duration pause) {
+  RetentionScheduler(StoreRetention retention, RetentionPolicy policy, Duration interval) {
     this.retention = retention;
     this.policy = policy;
-    this.pause = pause;
+    this.interval = interval;
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    Thread thread = new Thread(this::runAgainAndAgain, "handoff-fence-retention");
+    Thread thread = new Thread(this::runPeriodically, "handoff-fence-retention");
     thread.setDaemon(true);
     thread.start();
   }
 
-  private void runAgainAndAgain() {
+  private void runPeriodically() {
     try {
       do {
         run();
-      } while (!stopped.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+      } while (!stopped.await(interval.toMillis(), TimeUnit.MILLISECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -56,9 +56,9 @@ final class RetentionRuns implements SmartInitializingSingleton, DisposableBean 
         removed += pass.removedWork();
         from = pass.next();
       }
-      LOG.info("Retention removed {} Works", removed);
-    } catch (RuntimeException | Error e) { // its message may carry SQL
-      LOG.warn("Retention failed with {}; it runs again in {}", e.getClass().getName(), pause);
+      LOG.info("Retention removed {} jobs", removed);
+    } catch (RuntimeException | Error e) { // the message may contain SQL
+      LOG.warn("Retention failed with {}; retrying in {}", e.getClass().getName(), interval);
     }
   }
 

@@ -7,17 +7,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** An event as the library tells of it. */
-record Happened(
+/** A stub listener event. */
+record StubEvent(
     int attempt, Optional<WorkState> state, Optional<String> code, Map<String, String> headers)
     implements WorkListener.Event {
 
-  static Happened success() {
-    return new Happened(1, Optional.of(WorkState.SUCCEEDED), Optional.empty(), Map.of());
+  static StubEvent success() {
+    return new StubEvent(1, Optional.of(WorkState.SUCCEEDED), Optional.empty(), Map.of());
   }
 
-  static Happened failure(String code) {
-    return new Happened(1, Optional.of(WorkState.READY), Optional.of(code), Map.of());
+  static StubEvent failure(String code) {
+    return new StubEvent(1, Optional.of(WorkState.READY), Optional.of(code), Map.of());
   }
 
   @Override

@@ -5,12 +5,12 @@ import dev.handofffence.worker.WorkerHealth;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Facts about a worker for health and the endpoint, for both versions of Spring Boot. */
-final class HealthFacts {
+/** Maps worker health to an Actuator status and details, for Spring Boot 3 and 4. */
+final class HealthMapper {
 
-  private HealthFacts() {}
+  private HealthMapper() {}
 
-  /** Returns the name of the status: a worker that begins or ends is no failure. */
+  /** Returns the Actuator status code. A starting or stopping worker is not DOWN. */
   static String status(WorkerHealth health) {
     return switch (health.state()) {
       case HEALTHY -> "UP";
@@ -23,9 +23,9 @@ final class HealthFacts {
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("state", health.state().name());
     health.problem().ifPresent(problem -> describe(problem, details));
-    health.detail().ifPresent(observed -> details.put("observed", observed));
+    health.detail().ifPresent(detail -> details.put("detail", detail));
     details.put("running", health.running());
-    details.put("places", health.concurrency());
+    details.put("concurrency", health.concurrency());
     details.put("stuck", health.stuck());
     return details;
   }
