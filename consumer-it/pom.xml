@@ -121,8 +121,7 @@
       </properties>
     </profile>
 
-    <!-- mvn -Pgetting-started install: installs the library and then follows docs/getting-started.md to the letter, in an empty
-         folder, against what was installed. -->
+    <!-- mvn -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <build>

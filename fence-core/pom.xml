@@ -11,7 +11,7 @@
 
   <artifactId>fence-core</artifactId>
   <name>Handoff Fence</name>
-  <description>The library: fence, durable Work, pump, and the migrations and grants of its schema.</description>
+  <description>A PostgreSQL job queue with a transactional check before each external effect, including its schema migrations.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -116,7 +116,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- What docs/other-frameworks.md is compiled with. -->
+    <!-- Needed to compile the snippets in docs/other-frameworks.md. -->
     <dependency>
       <groupId>jakarta.enterprise</groupId>
       <artifactId>jakarta.enterprise.cdi-api</artifactId>
@@ -182,15 +182,6 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <arg>-Xdoclint:all/protected,-missing</arg>
-                <arg>-Xdoclint/package:dev.handofffence,dev.handofffence.worker,dev.handofffence.operator,dev.handofffence.store</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-          <execution>
             <id>default-testCompile</id>
             <configuration>
               <useModulePath>false</useModulePath>
@@ -231,7 +222,7 @@
       </build>
     </profile>
 
-    <!-- The other half of the parent's profile. -->
+    <!-- Extends the parent profile with the same id. -->
     <profile>
       <id>api-baseline</id>
       <activation>
@@ -249,12 +240,12 @@
       </build>
     </profile>
 
-    <!-- mvn -Pcoverage verify: fails below the limits; the report is target/site/jacoco/index.html. Measured over the tests
-         of this module on a real PostgreSQL; JVMs that the tests start and kill do not count. The generated types are
-         another module's. Each build has a file of its own, so that neither skipped tests nor an earlier run can satisfy it. -->
+    <!-- Coverage gate. The report is target/site/jacoco/index.html; child JVMs and generated types are not counted.
+         Each build writes a new data file, so an earlier run cannot satisfy the gate. -->
     <profile>
-      <id>coverage</id>
+      <id>full</id>
       <properties>
+        <forkCount>3</forkCount><!-- slow tests often wait for other processes -->
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
         <coverage.data>${project.build.directory}/coverage/${maven.build.timestamp}.exec</coverage.data>
       </properties>
@@ -274,16 +265,21 @@
                 <goals>
                   <goal>prepare-agent</goal>
                 </goals>
+                <configuration>
+                  <includes>
+                    <include>dev.handofffence.*</include>
+                  </includes>
+                </configuration>
               </execution>
               <execution>
-                <id>show</id>
+                <id>report</id>
                 <phase>verify</phase>
                 <goals>
                   <goal>report</goal>
                 </goals>
               </execution>
               <execution>
-                <id>judge</id>
+                <id>check</id>
                 <phase>verify</phase>
                 <goals>
                   <goal>check</goal>
@@ -320,7 +316,7 @@
                 <configuration>
                   <rules>
                     <requireFilesExist>
-                      <message>No test has run: there is nothing that the coverage could be judged by.</message>
+                      <message>Coverage cannot be checked because no tests ran.</message>
                       <files>
                         <file>${coverage.data}</file>
                       </files>

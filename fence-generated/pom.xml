@@ -9,7 +9,7 @@
     <version>${revision}</version>
   </parent>
 
-  <!-- Depends on no other module: at generate-sources no Maven can resolve one. -->
+  <!-- Must not depend on other modules: Maven cannot resolve them during generate-sources. -->
   <artifactId>fence-generated</artifactId>
   <name>Handoff Fence: generated types</name>
   <description>jOOQ types of the schema "durable", generated from db/migrations; for fence-core alone.</description>
@@ -17,7 +17,7 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
-    <javadoc.doclint>none</javadoc.doclint><!-- jOOQ's comments; nobody but fence-core may use these types -->
+    <javadoc.doclint>none</javadoc.doclint><!-- generated code, internal to fence-core -->
   </properties>
 
   <dependencies>

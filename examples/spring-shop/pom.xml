@@ -12,10 +12,10 @@
 
   <artifactId>spring-shop</artifactId>
   <name>Handoff Fence: a shop on Spring Boot</name>
-  <description>An example that charges cards, with two processes, a provider and a database to play with; not published.</description>
+  <description>Example payment application on Spring Boot; not published.</description>
 
   <properties>
-    <!-- The parent manages these as well, and would win over Spring Boot's list. jOOQ stays at the line for Java 17. -->
+    <!-- Overrides versions from the parent POM, which would take precedence over the Spring Boot BOM. -->
     <flyway.version>12.11.0</flyway.version>
     <spring.version>7.1.0</spring.version>
   </properties>
@@ -95,7 +95,7 @@
   </dependencies>
 
   <profiles>
-    <!-- mvn -Pshop -pl examples/spring-shop -am: the other half of the parent's profile. -->
+    <!-- mvn -Pshop -pl examples/spring-shop -am: builds and runs the Spring Boot example. -->
     <profile>
       <id>shop</id>
       <properties>

@@ -13,12 +13,12 @@
   <!-- Depends on no other module, so that a rail needs nothing built: mvn -q -pl internal/rails -Drail=packed -->
   <artifactId>rails</artifactId>
   <name>Handoff Fence: rails</name>
-  <description>Runs the build and its tests under other conditions and writes down what was seen; not published.</description>
+  <description>Release checks that record their results as evidence files; not published.</description>
 
   <properties>
-    <!-- The newest that is supported; the build itself uses the oldest. -->
+    <!-- Newest supported version. The build uses the oldest. -->
     <jooq.newest.version>3.21.9</jooq.newest.version><!-- needs JDK 21 -->
-    <!-- The oldest that is supported; the build itself uses the newest. -->
+    <!-- Oldest supported version. The build uses the newest. -->
     <postgresql.oldest.version>42.7.3</postgresql.oldest.version>
   </properties>
 
@@ -31,7 +31,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency><!-- asks for Docker where the tests would -->
+    <dependency><!-- detects Docker the same way as the tests -->
       <groupId>org.testcontainers</groupId>
       <artifactId>testcontainers-postgresql</artifactId>
     </dependency>
@@ -85,7 +85,7 @@
         <maven.resources.skip>true</maven.resources.skip>
       </properties>
     </profile>
-    <!-- The other half of the parent's profile. -->
+    <!-- Extends the parent profile with the same id. -->
     <profile>
       <id>rail</id>
       <activation>
@@ -109,7 +109,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <!-- Whether it has passed is asked below: this plugin would print its own stack trace. -->
+                  <!-- The enforcer below reports a failure without this plugin's stack trace. -->
                   <successCodes>
                     <successCode>0</successCode>
                     <successCode>1</successCode>

@@ -15,7 +15,8 @@
   <description>Runs the tests of the starter, with the same jar, on Spring Boot 4; not published.</description>
 
   <properties>
-    <!-- The parent manages these as well, and would win over Spring Boot's list. jOOQ stays at the line for Java 17. -->
+    <maven.test.skip>true</maven.test.skip>
+    <!-- Overrides versions from the parent POM, which would take precedence over the Spring Boot BOM. -->
     <flyway.version>12.11.0</flyway.version>
     <spring.version>7.1.0</spring.version>
   </properties>
@@ -124,4 +125,13 @@
       </testResource>
     </testResources>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <properties>
+        <maven.test.skip>false</maven.test.skip>
+      </properties>
+    </profile>
+  </profiles>
 </project>

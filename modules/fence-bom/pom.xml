@@ -13,14 +13,14 @@
   <artifactId>fence-bom</artifactId>
   <packaging>pom</packaging>
   <name>Handoff Fence: BOM</name>
-  <description>The versions of the published modules that belong together, for an import.</description>
+  <description>Bill of materials for the published modules.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
   </properties>
 
-  <!-- Our own modules alone: which jOOQ or pgjdbc an application takes is its own decision. -->
+  <!-- Manages only this project's modules. Applications choose their jOOQ and pgjdbc versions. -->
   <dependencyManagement>
     <dependencies>
       <dependency>
@@ -63,7 +63,7 @@
 
   <build>
     <plugins>
-      <!-- Not by its mode "bom", which publishes every property of the parent as well. -->
+      <!-- The "bom" flatten mode would also publish all parent properties. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>

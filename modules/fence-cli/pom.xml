@@ -12,7 +12,7 @@
 
   <artifactId>fence-cli</artifactId>
   <name>Handoff Fence: command line</name>
-  <description>The command fence, as one executable jar: sets up a store, finds what is wrong with it, and decides about Work.</description>
+  <description>Command-line tool for deploying the schema, diagnosing problems and managing jobs.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>

@@ -12,7 +12,7 @@
 
   <artifactId>fence-codegen</artifactId>
   <name>Handoff Fence: code generation</name>
-  <description>Makes jOOQ types from Flyway migrations, without Docker; a dependency of the plugin jooq-codegen-maven.</description>
+  <description>Generates jOOQ types from Flyway migrations without Docker. Used with jooq-codegen-maven.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -68,19 +68,24 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
     <resources>
       <resource>
         <directory>../../db/migrations</directory>
-        <!-- Not where fence-core has them: a class path may have both. -->
+        <!-- Differs from the path in fence-core because both jars can be on one class path. -->
         <targetPath>dev/handofffence/codegen/migration</targetPath>
       </resource>
     </resources>
   </build>
 
-  <!-- The server for the platform of the reader's build, not of ours: the published pom keeps these profiles. -->
+  <!-- The published POM keeps these profiles, so each user's build selects the binaries for its platform. -->
   <profiles>
     <profile>
       <id>server-linux-amd64</id>

@@ -12,7 +12,7 @@
 
   <artifactId>fence-console</artifactId>
   <name>Handoff Fence: console</name>
-  <description>Pages for people on call: what waits and why, one Work as a timeline, and decisions about it.</description>
+  <description>Web console for inspecting and managing jobs.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -59,7 +59,7 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Without the Node.js that it brings along, 200 MB for all platforms: the tests use the one of the machine. -->
+    <!-- Excludes the bundled Node.js (200 MB). The tests use the one on the PATH. -->
     <dependency>
       <groupId>com.microsoft.playwright</groupId>
       <artifactId>playwright</artifactId>

@@ -17,7 +17,7 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
-    <!-- The parent manages these as well, and would win over Spring Boot's list. -->
+    <!-- Overrides versions from the parent POM, which would take precedence over the Spring Boot BOM. -->
     <flyway.version>11.7.2</flyway.version>
     <hikaricp.version>6.3.3</hikaricp.version>
     <spring.version>6.2.19</spring.version>
@@ -57,7 +57,7 @@
       <artifactId>jspecify</artifactId>
     </dependency>
 
-    <!-- The application brings them, in the versions of its Spring Boot. -->
+    <!-- Provided by the application's Spring Boot version. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
@@ -178,6 +178,7 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
           <show>package</show><!-- no class is public, and Maven Central asks for Javadoc -->
+          <doclint>all,-missing</doclint>
         </configuration>
       </plugin>
       <plugin>

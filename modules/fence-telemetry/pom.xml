@@ -21,7 +21,7 @@
 
   <dependencyManagement>
     <dependencies>
-      <!-- The oldest Micrometer and OpenTelemetry that are served are those of the oldest Spring Boot. -->
+      <!-- The oldest supported Spring Boot determines the minimum Micrometer and OpenTelemetry versions. -->
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
@@ -79,6 +79,11 @@
     <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

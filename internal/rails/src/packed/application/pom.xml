@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- The application of consumer-it as a stranger would build it: no parent, the BOM, and versions from the command line. -->
+  <!-- Builds consumer-it as an external project: no parent POM, the BOM, and versions from the command line. -->
   <groupId>org.example</groupId>
   <artifactId>packed-application</artifactId>
   <version>1</version>

@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- An application that speaks plain JDBC: jOOQ is there because the library needs it, and is nowhere in its code. -->
+  <!-- A plain JDBC application. jOOQ is only a transitive dependency. -->
   <groupId>org.example</groupId>
   <artifactId>packed-plain</artifactId>
   <version>1</version>

@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- Must not compile, unless what it does is allowed. -->
+  <!-- Compiles only as long as its sources use the public API. -->
   <groupId>org.example</groupId>
   <artifactId>packed-trespasser</artifactId>
   <version>1</version>

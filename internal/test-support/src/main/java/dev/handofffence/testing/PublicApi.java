@@ -1,4 +1,4 @@
-package dev.handofffence.architecture;
+package dev.handofffence.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,6 +9,7 @@ import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -17,20 +18,44 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The exported types and their members as text: a change of a line is a change of the API. */
-final class PublicApi {
+/** Compares a module's public types and members with a checked-in snapshot. */
+public final class PublicApi {
+
+  private static final Path SNAPSHOT = Path.of("src/test/resources/public-api.txt");
 
   private final Path classes;
 
-  /**
-   * @param classes the folder of the compiled library
-   */
-  PublicApi(Path classes) {
+  private PublicApi(Path classes) {
     this.classes = classes;
   }
 
-  /** Returns one line for each type and each member, in the order of their names. */
-  String text(String... packages) {
+  /**
+   * Fails if the API differs from the snapshot. {@code -Dfence.docs.write=true} updates it instead.
+   *
+   * @param exported one class from each exported package of the module under test
+   */
+  public static void verifySnapshot(Class<?>... exported) throws IOException, URISyntaxException {
+    Path classes = Path.of(exported[0].getProtectionDomain().getCodeSource().getLocation().toURI());
+    String actual = new PublicApi(classes).text(Stream.of(exported).map(Class::getPackageName).toArray(String[]::new));
+    if (Boolean.getBoolean("fence.docs.write")) {
+      Files.createDirectories(SNAPSHOT.getParent());
+      Files.writeString(SNAPSHOT, actual);
+    }
+    String expected = Files.readString(SNAPSHOT);
+    if (!actual.equals(expected)) {
+      throw new AssertionError(
+          "The public API changed. If that is intended, rerun with -Dfence.docs.write=true."
+              + difference("-", expected, actual) + difference("+", actual, expected));
+    }
+  }
+
+  private static String difference(String marker, String text, String other) {
+    List<String> otherLines = other.lines().toList();
+    return text.lines().filter(line -> !otherLines.contains(line)).map(line -> System.lineSeparator() + marker + line).collect(Collectors.joining());
+  }
+
+  /** Returns one line per type and member, sorted by name. */
+  private String text(String... packages) {
     return Stream.of(packages)
         .flatMap(this::typesOf)
         .filter(PublicApi::isVisible)
@@ -92,7 +117,7 @@ final class PublicApi {
         type.isSealed() ? " permits " + names(type.getPermittedSubclasses(), Class::getName) : "";
     Type parent = type.getGenericSuperclass();
     String extended = parent == null ? "" : " extends " + parent.getTypeName();
-    // Later JDKs say sealed as well; what a type permits stands at the end of the line.
+    // Only newer JDKs print the sealed modifier. The permits clause carries the same information.
     return type.toGenericString().replaceFirst(" (non-)?sealed ", " ")
         + extended
         + " implements "
