@@ -3,8 +3,8 @@ package dev.handofffence.architecture;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
-import dev.handofffence.worker.Worker;
 import dev.handofffence.testing.PublicApi;
+import dev.handofffence.worker.Worker;
 import org.junit.jupiter.api.Test;
 
 class PublicApiTest {

@@ -36,7 +36,9 @@ public final class PublicApi {
    */
   public static void verifySnapshot(Class<?>... exported) throws IOException, URISyntaxException {
     Path classes = Path.of(exported[0].getProtectionDomain().getCodeSource().getLocation().toURI());
-    String actual = new PublicApi(classes).text(Stream.of(exported).map(Class::getPackageName).toArray(String[]::new));
+    String actual =
+        new PublicApi(classes)
+            .text(Stream.of(exported).map(Class::getPackageName).toArray(String[]::new));
     if (Boolean.getBoolean("fence.docs.write")) {
       Files.createDirectories(SNAPSHOT.getParent());
       Files.writeString(SNAPSHOT, actual);
@@ -45,13 +47,17 @@ public final class PublicApi {
     if (!actual.equals(expected)) {
       throw new AssertionError(
           "The public API changed. If that is intended, rerun with -Dfence.docs.write=true."
-              + difference("-", expected, actual) + difference("+", actual, expected));
+              + difference("-", expected, actual)
+              + difference("+", actual, expected));
     }
   }
 
   private static String difference(String marker, String text, String other) {
     List<String> otherLines = other.lines().toList();
-    return text.lines().filter(line -> !otherLines.contains(line)).map(line -> System.lineSeparator() + marker + line).collect(Collectors.joining());
+    return text.lines()
+        .filter(line -> !otherLines.contains(line))
+        .map(line -> System.lineSeparator() + marker + line)
+        .collect(Collectors.joining());
   }
 
   /** Returns one line per type and member, sorted by name. */
