@@ -5,32 +5,37 @@ import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Cancels the token that it hands out, once and for good: by a call, with a parent token, or after
- * a time. Thread-safe.
+ * Controls a {@link CancellationToken}. The token can be canceled explicitly, by a parent token or
+ * by a timeout. Cancellation is permanent. Thread-safe.
  *
- * <p>Closing detaches a source from its parents and stops its clock; it cancels nothing. Close a
- * source that is linked to a longer-lived token or has a time that is not over.
+ * <p>Close a source that has parents or a timeout to release its registrations.
+ *
+ * <pre>{@code
+ * try (var source = CancellationSource.linkedTo(work.cancellation())) {
+ *   source.cancelAfter(Duration.ofSeconds(5));
+ *   return work.fence().execute(transaction, callback, source.token());
+ * }
+ * }</pre>
  */
 public final class CancellationSource implements AutoCloseable {
 
   private final Token token = new Token();
 
-  /** What {@link #close} undoes. */
   private final Queue<CancellationToken.Registration> links = new ConcurrentLinkedQueue<>();
 
-  /** Makes a source that is cancelled by {@link #cancel} alone. */
+  /** Creates a source without parents or a timeout. */
   public CancellationSource() {}
 
   /**
-   * {@return a source that is cancelled with any of the given tokens, or by itself}
+   * Creates a source that is canceled when any of its parents is canceled.
    *
-   * @param parents tokens to follow
+   * @param parents the parent tokens
+   * @return the new source
    */
   public static CancellationSource linkedTo(CancellationToken... parents) {
     CancellationSource source = new CancellationSource();
@@ -41,70 +46,70 @@ public final class CancellationSource implements AutoCloseable {
   }
 
   /**
-   * Cancels after this time, on a thread of the JVM's common pool, by the JVM's monotonic clock:
-   * for budgets of a process. Leases and deadlines of Work are the database's to judge.
+   * Schedules cancellation on the common pool, using the JVM's monotonic clock. If called more than
+   * once, the earliest timeout applies.
    *
-   * @param time 0 or more; may be called again, the shortest counts
+   * @param timeout the time until cancellation
    * @return this source
-   * @throws IllegalArgumentException when the time is negative
+   * @throws IllegalArgumentException if the timeout is negative
    */
-  public CancellationSource cancelAfter(Duration time) {
-    if (time.isNegative()) {
-      throw new IllegalArgumentException("A time of 0 or more is needed, but it is " + time);
+  public CancellationSource cancelAfter(Duration timeout) {
+    if (timeout.isNegative()) {
+      throw new IllegalArgumentException("timeout must not be negative, but was " + timeout);
     }
-    Action end = new Action(this::cancel);
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    Action onTimeout = new Action(this::cancel);
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
     links.add(
         () -> {
-          over.cancel(false);
-          end.close(); // the time may be over, and its thread not there yet
+          timer.cancel(false);
+          onTimeout.close(); // The timer may have expired without having run the action yet.
         });
-    CompletableFuture<Void> unused = // an exception of an action has no caller to reach
-        over.completeOnTimeout(true, time.toNanos(), TimeUnit.NANOSECONDS)
-            .thenRunAsync(end::runOnce);
+    CompletableFuture<Void> unused = // There is no caller to report a failure to.
+        timer
+            .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
+            .thenRunAsync(onTimeout::runOnce);
     return this;
   }
 
-  /** {@return the token, the same at every call} */
+  /** {@return the token controlled by this source} */
   public CancellationToken token() {
     return token;
   }
 
   /**
-   * Cancels the token and runs its registered actions on this thread, each once. Later calls do
-   * nothing.
+   * Cancels the token and runs its registered actions on the calling thread. Subsequent calls have
+   * no effect.
    *
-   * @throws RuntimeException what the first throwing action threw, after all of them ran; the
-   *     others' are suppressed on it
+   * @throws RuntimeException the first exception thrown by an action, after all actions have run;
+   *     later exceptions are added as suppressed
    */
   public void cancel() {
     token.cancel();
   }
 
-  /** Stops following the parents and the clock. Idempotent. */
+  /** Detaches this source from its parents and timeouts without canceling it. Idempotent. */
   @Override
   public void close() {
     links.forEach(CancellationToken.Registration::close);
   }
 
-  /** The token of one source. */
   static final class Token implements CancellationToken {
 
     private final Set<Action> actions = new LinkedHashSet<>();
-    private volatile boolean cancelled;
+    private volatile boolean canceled;
 
     private Token() {}
 
     @Override
     public boolean isCancelled() {
-      return cancelled;
+      return canceled;
     }
 
     @Override
     public Registration onCancel(Runnable run) {
       Action action = new Action(Objects.requireNonNull(run, "action"));
       synchronized (actions) {
-        if (!cancelled) {
+        if (!canceled) {
           actions.add(action);
           return () -> remove(action);
         }
@@ -121,21 +126,21 @@ public final class CancellationSource implements AutoCloseable {
     }
 
     private void cancel() {
-      Set<Action> due;
+      Set<Action> pending;
       synchronized (actions) {
-        if (cancelled) {
+        if (canceled) {
           return;
         }
-        cancelled = true;
-        due = new LinkedHashSet<>(actions);
+        canceled = true;
+        pending = new LinkedHashSet<>(actions);
         actions.clear();
       }
-      runAll(due);
+      runAll(pending);
     }
 
-    private static void runAll(Set<Action> due) {
+    private static void runAll(Set<Action> pending) {
       Throwable first = null;
-      for (Action action : due) {
+      for (Action action : pending) {
         try {
           action.runOnce();
         } catch (RuntimeException | Error e) {
@@ -152,16 +157,9 @@ public final class CancellationSource implements AutoCloseable {
         throw (RuntimeException) first;
       }
     }
-
-    @Override
-    public void throwIfCancelled() {
-      if (cancelled) {
-        throw new CancellationException("The operation was cancelled by its token");
-      }
-    }
   }
 
-  /** Runs at most once; closing waits for a run in progress on another thread. */
+  /** An action that runs at most once. Closing it blocks while another thread is running it. */
   private static final class Action {
 
     private final Runnable run;
@@ -171,7 +169,7 @@ public final class CancellationSource implements AutoCloseable {
       this.run = run;
     }
 
-    /** The monitor is reentrant: an action may close its own registration. */
+    /** The monitor is reentrant, so an action may close its own registration. */
     synchronized void runOnce() {
       if (!done) {
         done = true;

@@ -3,46 +3,47 @@ package dev.handofffence;
 import java.util.concurrent.CancellationException;
 
 /**
- * Tells running work that it should stop. Read-only side of a {@link CancellationSource}.
- * Thread-safe; a cancelled token stays so.
+ * Signals that an operation should stop. This is the read-only view of a {@link
+ * CancellationSource}. Thread-safe.
  */
-public sealed interface CancellationToken permits CancellationSource.Token, NeverCancelled {
+public sealed interface CancellationToken permits CancellationSource.Token, NeverCanceled {
 
-  /** {@return a token that is never cancelled} */
+  /** {@return a token that is never canceled} */
   static CancellationToken none() {
-    return NeverCancelled.INSTANCE;
+    return NeverCanceled.INSTANCE;
   }
 
-  /** {@return whether it is cancelled; once true, always true} */
+  /** {@return whether this token has been canceled; cancellation is permanent} */
   boolean isCancelled();
 
   /**
-   * Runs the action once when the token is cancelled: on the cancelling thread, or at once on this
-   * one when it already is.
+   * Registers an action to run once on the thread that cancels this token. If the token is already
+   * canceled, the action runs immediately on the calling thread.
    *
-   * <p>The action must be short and must not throw; what it throws reaches the canceller after all
-   * other actions ran.
-   *
-   * @param action runs once, on the thread that cancels, or at once when it is too late
-   * @return closes the registration; when close returns, the action has either ended or will never
-   *     start, unless it is called from the action itself
+   * @param action a short action; any exception propagates to the canceling thread after the other
+   *     actions have run
+   * @return a handle that unregisters the action
    */
   Registration onCancel(Runnable action);
 
   /**
-   * Throws when the token is cancelled.
+   * Throws if this token has been canceled.
    *
-   * @throws CancellationException when {@link #isCancelled()}
+   * @throws CancellationException if {@link #isCancelled()} is true
    */
   default void throwIfCancelled() {
     if (isCancelled()) {
-      throw new CancellationException("The operation was cancelled by its token");
+      throw new CancellationException("The operation was canceled by its token");
     }
   }
 
-  /** A registered action. Closing it is idempotent. */
+  /** A handle to a registered action. */
   @FunctionalInterface
   interface Registration extends AutoCloseable {
+    /**
+     * Unregisters the action, waiting for it to finish if it is running on another thread.
+     * Idempotent.
+     */
     @Override
     void close();
   }

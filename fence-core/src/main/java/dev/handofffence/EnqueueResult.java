@@ -2,15 +2,17 @@ package dev.handofffence;
 
 import java.util.UUID;
 
-/** Result of an acceptance. */
+/** The result of enqueueing a job. Immutable. */
 public interface EnqueueResult {
 
-  /** Returns the id of the Work; of a duplicate that of the first request. */
+  /** {@return the job ID; for a duplicate, the ID of the existing job} */
   UUID workId();
 
-  /** Returns whether the same was accepted before. */
+  /** {@return whether a job with the same scope, contract name, key and payload already existed} */
   boolean isDuplicate();
 
-  /** Returns the state of the Work: a duplicate may have succeeded, failed or been canceled. */
+  /**
+   * {@return the job's state: {@code READY} for a new job, or the current state of an existing one}
+   */
   WorkState state();
 }

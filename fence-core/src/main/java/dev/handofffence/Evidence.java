@@ -4,9 +4,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evidence about an effect, from the provider or a person.
+ * A reconciler's or operator's finding about whether an effect occurred (protocol section 7).
+ * Immutable.
  *
- * @param <R> type of the result
+ * @param <R> the result type
  */
 public final class Evidence<R> {
 
@@ -25,37 +26,52 @@ public final class Evidence<R> {
   }
 
   /**
-   * Returns that the effect happened.
+   * Reports that the effect occurred.
    *
-   * @param result what the provider answered; null when it is not known
+   * @param <R> the result type
+   * @param result the provider's result, or null if it is not available
+   * @return the evidence
    */
   public static <R> Evidence<R> applied(@Nullable R result) {
     return new Evidence<>(Kind.APPLIED, result);
   }
 
-  /** Returns that the effect did not happen, and that no earlier attempt can still cause it. */
+  /**
+   * Reports that the effect did not occur and that no earlier attempt can still cause it.
+   *
+   * @param <R> the result type
+   * @return the evidence
+   */
   public static <R> Evidence<R> notApplied() {
     return new Evidence<>(Kind.NOT_APPLIED, null);
   }
 
-  /** Returns that the provider does not know yet; the library asks again later. */
+  /**
+   * Reports that the outcome cannot be determined yet. Reconciliation is retried later.
+   *
+   * @param <R> the result type
+   * @return the evidence
+   */
   public static <R> Evidence<R> unknown() {
     return new Evidence<>(Kind.UNKNOWN, null);
   }
 
+  /** {@return whether the effect is known to have occurred} */
   public boolean isApplied() {
     return kind == Kind.APPLIED;
   }
 
+  /** {@return whether the outcome is still unknown} */
   public boolean isUnknown() {
     return kind == Kind.UNKNOWN;
   }
 
+  /** {@return the provider's result, if available} */
   public Optional<R> result() {
     return Optional.ofNullable(result);
   }
 
-  /** Returns a text without the result. */
+  /** Returns a description that omits the result. */
   @Override
   public String toString() {
     return "Evidence[" + kind + "]";

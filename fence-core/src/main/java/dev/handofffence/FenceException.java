@@ -5,51 +5,55 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A misuse or an infrastructure failure that has an entry in the diagnostics catalog.
+ * Thrown for API misuse and infrastructure failures. Use {@link #problem()} to distinguish the
+ * causes.
  *
- * <p>The message is the catalog's fixed text, sometimes followed by what was detail (limits,
- * counts, names of settings). It never holds payloads, identifiers of the application, SQL or
- * server text; those of a cause stay in the cause.
+ * <p>The message starts with the problem code. An optional detail is inserted between the problem's
+ * summary and its fix. If the detail ends with a period, or the problem is {@link
+ * Problem#INVALID_REQUEST}, the detail replaces both.
+ *
+ * <p>The message never contains payloads, keys, scopes, SQL or server messages. The cause may
+ * contain them.
  */
 public class FenceException extends IllegalStateException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** The entry of the catalog. */
+  /** The diagnostics catalog entry. */
   private final Problem problem;
 
   /**
-   * Makes one of which nothing more is known.
+   * Creates an exception with the problem's standard message.
    *
-   * @param problem the entry of the catalog
+   * @param problem the catalog entry
    */
   public FenceException(Problem problem) {
     this(problem, null, null);
   }
 
   /**
-   * Makes one with what was detail.
+   * Creates an exception with a detail message.
    *
-   * @param problem the entry of the catalog
-   * @param detail limits, counts or names of settings; never anything of the application's
+   * @param problem the catalog entry
+   * @param detail what went wrong, without application data
    */
   public FenceException(Problem problem, @Nullable String detail) {
     this(problem, detail, null);
   }
 
   /**
-   * Makes one with what was detail and what is behind it.
+   * Creates an exception with a detail message and a cause.
    *
-   * @param problem the entry of the catalog
-   * @param detail limits, counts or names of settings; never anything of the application's
-   * @param cause the failure behind it, if there is one
+   * @param problem the catalog entry
+   * @param detail what went wrong, without application data
+   * @param cause the underlying failure, or null
    */
   public FenceException(Problem problem, @Nullable String detail, @Nullable Throwable cause) {
     super(message(problem, detail), cause);
     this.problem = problem;
   }
 
-  /** {@return the catalog entry that says what to do} */
+  /** {@return the catalog entry that describes this failure and its fix} */
   public final Problem problem() {
     return problem;
   }

@@ -5,43 +5,70 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handoff that is about to be decided; {@code thenSend} decides it and calls the provider.
+ * A pending handoff, created by {@link WorkContext#handOff}. Nothing runs until {@code thenSend} is
+ * called (protocol section 6).
  *
- * @param <T> type of what the step has read
- * @param <R> type of the result
+ * <pre>{@code
+ * return work.handOff(tx -> orders.markCharging(tx, work.key()))
+ *     .ifThrown(CardDeclined.class, e -> WorkExit.failedWithoutEffect("declined"))
+ *     .thenSend(key -> payments.charge(key, work.payload()));
+ * }</pre>
+ *
+ * @param <T> the type of the value returned by the callback
+ * @param <R> the result type
  */
 public interface Handoff<T, R> {
 
-  /** Sets the exit when the step says no; {@code failedWithoutEffect("denied")} by default. */
+  /**
+   * Sets the exit to use if the callback denies the handoff. Default: {@code
+   * failedWithoutEffect("denied")}.
+   *
+   * @param exit the exit for a denied handoff
+   * @return a handoff with this setting
+   */
   Handoff<T, R> ifDenied(WorkExit.NoEffect<R> exit);
 
   /**
-   * Sets the exit when the send throws an exception of this type; {@code ambiguous} by default,
-   * since a timeout proves nothing.
+   * Maps an exception from the provider call to an exit. By default, every exception is an
+   * ambiguous outcome, because the provider may have processed the request.
    *
-   * @throws FenceException DUR100 for types that are too broad to prove anything: {@code
-   *     Throwable}, {@code Exception}, {@code RuntimeException} and {@code IOException}
+   * @param <X> the exception type
+   * @param type the exception class to match, including subclasses
+   * @param exit maps the exception to an exit
+   * @return a handoff with this mapping
+   * @throws FenceException DUR100 if the type is too general to establish the outcome: {@code
+   *     Throwable}, {@code Exception}, {@code RuntimeException} or {@code IOException}
    */
   <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit);
 
   /**
-   * Decides the handoff and, if it is prepared and the token has not fired, calls the provider:
-   * once, on this thread, while neither a transaction nor a connection is held.
+   * Runs and commits the handoff, then calls the provider once on the current thread, without
+   * holding a transaction or connection. The call is skipped if the handoff was not prepared or the
+   * attempt has been canceled.
    *
-   * @return the exit for {@code execute} to return; the log has the cause
-   * @throws FenceException DUR125 after an earlier send of this attempt, or inside a transaction of
-   *     the application
+   * @param send the provider call
+   * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged
+   * @throws FenceException DUR125 if this attempt has already called the provider, or if an
+   *     application transaction is open
    */
   WorkExit<R> thenSend(Send<R> send);
 
-  /** Does the same with what {@link WorkContext#handOffWith} has read. */
+  /**
+   * Runs the handoff as {@link #thenSend(Send)} does, and passes the value returned by the {@link
+   * WorkContext#handOffWith} callback to the provider call.
+   *
+   * @param send the provider call
+   * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged
+   * @throws FenceException DUR125 if this attempt has already called the provider, or if an
+   *     application transaction is open
+   */
   WorkExit<R> thenSend(SendWith<T, R> send);
 
   /**
-   * The call that cannot be undone.
+   * The provider call that causes the irreversible effect.
    *
-   * @param <R> type of the result
+   * @param <R> the result type
    */
   @FunctionalInterface
   interface Send<R> {
@@ -49,22 +76,32 @@ public interface Handoff<T, R> {
     /**
      * Calls the provider.
      *
-     * @param providerKey the provider's idempotency key
-     * @return the result; where the contract promises one, null is an unknown outcome
+     * @param providerKey the idempotency key to send to the provider
+     * @return the result; null is an ambiguous outcome unless the result type is {@code Void}
+     * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
+     *     Handoff#ifThrown}
      */
     @Nullable R send(UUID providerKey) throws Exception;
   }
 
   /**
-   * The same call, with what was read under the lock.
+   * A provider call that uses a value read in the handoff transaction.
    *
-   * @param <T> type of what was read
-   * @param <R> type of the result
+   * @param <T> the type of the value
+   * @param <R> the result type
    */
   @FunctionalInterface
   interface SendWith<T, R> {
 
-    /** Calls the provider; as {@link Send#send}. */
-    @Nullable R send(UUID providerKey, T read) throws Exception;
+    /**
+     * Calls the provider.
+     *
+     * @param providerKey the idempotency key to send to the provider
+     * @param value the value returned by the handoff callback
+     * @return the result; null is an ambiguous outcome unless the result type is {@code Void}
+     * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
+     *     Handoff#ifThrown}
+     */
+    @Nullable R send(UUID providerKey, T value) throws Exception;
   }
 }

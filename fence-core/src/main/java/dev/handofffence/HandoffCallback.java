@@ -3,23 +3,24 @@ package dev.handofffence;
 import org.jooq.Configuration;
 
 /**
- * The application's authorise-and-record step. Database work on the given transaction only: no
- * provider call, no commit or rollback, no other connection (protocol section 8).
+ * Checks the application's authorization and records a handoff, using jOOQ.
  *
- * @param <X> checked exception that it may throw
+ * <p>The callback must only access the database through the given transaction. It must not call the
+ * provider, commit, roll back or open another connection (protocol section 8).
+ *
+ * @param <X> the checked exception that the callback may throw
  */
 @FunctionalInterface
 public interface HandoffCallback<X extends Exception> {
 
   /**
-   * Revalidates authority and records the handoff.
+   * Checks that the effect is still authorized and records the handoff.
    *
-   * @param transaction the caller's Configuration
-   * @param cancellation the caller's token
-   * @return true when this invocation may have the effect and the ledger says so; false removes the
-   *     step's writes
-   * @throws X whatever it likes: it comes out of the fence as it is, after the writes are rolled
-   *     back
+   * @param transaction the transaction passed to the fence
+   * @param cancellation the token passed to the fence
+   * @return true if the handoff was authorized and recorded; false to deny it and roll back the
+   *     callback's writes
+   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
    */
   boolean authorizeAndRecord(Configuration transaction, CancellationToken cancellation) throws X;
 }

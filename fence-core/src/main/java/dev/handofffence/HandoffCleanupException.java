@@ -4,18 +4,23 @@ import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fence could not bring the transaction back to a known state: the callback ended it, or the
- * cleanup failed.
+ * Thrown when the fence cannot restore the transaction to a known state, because the callback
+ * committed or rolled it back, or cleanup failed (DUR127).
  *
- * <p>Nothing is claimed about the callback's writes. Roll back, close the connection and do not
- * call the provider.
+ * <p>The callback's writes may or may not have been rolled back. Roll back, close the connection
+ * and do not call the provider.
  */
 public final class HandoffCleanupException extends FenceException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** Made by the library. */
-  public HandoffCleanupException(String observed, @Nullable Throwable cause) {
-    super(Problem.TRANSACTION_STATE_UNKNOWN, observed, cause);
+  /**
+   * Creates the exception.
+   *
+   * @param detail what went wrong, without application data
+   * @param cause the underlying failure, or null
+   */
+  public HandoffCleanupException(String detail, @Nullable Throwable cause) {
+    super(Problem.TRANSACTION_STATE_UNKNOWN, detail, cause);
   }
 }

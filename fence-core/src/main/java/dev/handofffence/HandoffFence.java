@@ -4,63 +4,69 @@ import java.sql.Connection;
 import org.jooq.Configuration;
 
 /**
- * Asks the database, right before an effect, whether this invocation may still have it: one
- * decision from the library's authority (live claim, lease, permit, scope, epoch) and the
- * application's own, inside the application's transaction.
+ * Decides, in a transaction that you manage, whether an attempt may still cause its effect. The
+ * fence checks the claim, lease, permit, scope and epoch, and runs your authorization callback
+ * while holding their locks. Use {@link WorkContext#handOff} if the library should manage the
+ * transaction.
  *
- * <p>A prepared handoff is provisional until the caller commits; call the provider only after the
- * commit was proven by {@link #requireCommitted}. The fence never begins, commits, rolls back or
- * closes what it is given. The native locks it takes stay until the caller ends the transaction.
- * Call it before taking application locks.
+ * <pre>{@code
+ * var result = db.transactionResult(tx -> work.fence().execute(tx, callback, work.cancellation()));
+ * if (!result.isSuccess() || !result.orElseThrow().handoffPrepared()) {
+ *   return WorkExit.retryBeforeEffect("not_prepared");
+ * }
+ * work.fence().requireCommitted(result.orElseThrow());
+ * return WorkExit.succeeded(payments.charge(work.providerKey(), work.payload()));
+ * }</pre>
  *
- * <p>The fence changes none of the caller's timeouts. It logs one warning per queue if {@code
- * lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is 0,
- * because a stalled process can then block its job indefinitely.
+ * <p><b>Transactions.</b> A prepared handoff is provisional until you commit. Call the provider
+ * only after {@link #requireCommitted} returns. The fence never begins, commits, rolls back or
+ * closes your transaction, and its locks are held until the transaction completes. Call it before
+ * acquiring application locks.
  *
- * <p>The {@link org.jooq.ExecuteListener}s and SQL logging of the caller's Configuration see each
- * round trip as one query. They cannot rewrite or veto it, and their runtime exceptions are logged
- * and ignored. Other jOOQ settings apply only to the callback.
+ * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per queue if
+ * {@code lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is
+ * 0, because a stalled process could then block its job indefinitely.
  *
- * <p>Each call costs two network round trips and two savepoints: about 30 calls in one transaction
- * are the most before PostgreSQL's cache of subtransactions overflows, which is logged. The driver
- * is pgjdbc in query mode extended or extendedForPrepared, 42.7.10 or newer when its autosave is
- * on.
+ * <p><b>jOOQ.</b> Your {@link org.jooq.ExecuteListener}s and SQL logging see each round trip as one
+ * query. They cannot rewrite or veto it, and their runtime exceptions are logged and ignored. Other
+ * jOOQ settings apply only to the callback.
  *
- * <p>The token also ends statements of the callback that are in flight when it is cancelled. A call
- * that has not ended five seconds later, because the server does not answer or the callback goes on
- * without it, loses its connection.
+ * <p><b>Cost.</b> Each call uses two round trips and two savepoints. More than about 30 calls in
+ * one transaction overflow PostgreSQL's subtransaction cache, which is logged.
  *
- * <p>The instance belongs to one invocation and works only while that invocation's {@code execute}
- * runs, from any of its threads, one call at a time.
+ * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
+ * extendedForPrepared}. With {@code autosave} enabled, version 42.7.10 or later is required.
+ *
+ * <p><b>Cancellation.</b> Canceling the token also cancels any statement that the callback is
+ * running. If the call has not returned five seconds later, its connection is aborted.
+ *
+ * <p><b>Threads.</b> A fence is valid only while its {@link WorkExecutor#execute} invocation is
+ * running. Any thread may use it, but calls must not overlap.
  *
  * @see "protocol sections 6 and 8"
  */
 public interface HandoffFence {
 
   /**
-   * Runs the application's authorise-and-record step under the fence.
+   * Runs the callback under the fence in a jOOQ transaction.
    *
-   * @param <X> checked exception of the callback
-   * @param transaction a Configuration whose connection has an open READ COMMITTED transaction,
-   *     autocommit off
-   * @param authorizeAndRecordHandoff called at most once, with exactly this Configuration and
-   *     token; returns true only after it has revalidated authority and made its conditional ledger
-   *     write in this transaction
-   * @param cancellation the caller's token; cancelling it ends a wait for a lock promptly
-   * @return success with {@code handoffPrepared} as the callback returned it, or the first refusal
-   *     of protocol section 6
-   * @throws X what the callback threw, the same instance, after its writes were rolled back
-   * @throws IllegalStateException when another call on this fence has not returned yet
-   * @throws dev.handofffence.FenceException DUR101 or DUR115 when the transaction is not usable; it
-   *     stays as it was
-   * @throws java.util.concurrent.CancellationException when the token was cancelled before the
-   *     final decision
-   * @throws HandoffViolationException when the callback swallowed an SQL error or changed the
-   *     session; its writes were rolled back
-   * @throws HandoffCleanupException when the state of the transaction is unknown: roll back and
-   *     close
-   * @throws org.jooq.exception.DataAccessException a PostgreSQL error of the fence's own
-   *     statements, with its SQLSTATE; the transaction is usable where PostgreSQL allows it
+   * @param <X> the checked exception that the callback may throw
+   * @param transaction an open READ COMMITTED transaction with autocommit disabled
+   * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
+   *     return true only after checking authorization and recording the handoff
+   * @param cancellation a token that aborts lock waits and running statements
+   * @return a success with the callback's decision, or the first failed check of protocol section 6
+   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
+   * @throws IllegalStateException if another call on this fence is in progress
+   * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
+   * @throws java.util.concurrent.CancellationException if the token is canceled before the final
+   *     decision
+   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the
+   *     session; its writes are rolled back
+   * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
+   *     connection
+   * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
+   *     transaction remains usable if PostgreSQL allows it
    */
   <X extends Exception> OperationResult<HandoffResult> execute(
       Configuration transaction,
@@ -69,14 +75,25 @@ public interface HandoffFence {
       throws X;
 
   /**
-   * Runs the authorise-and-record step on a plain JDBC connection; otherwise as the other overload.
+   * Runs the callback under the fence in a JDBC transaction.
    *
-   * @param <X> checked exception of the callback
-   * @param transaction an open READ COMMITTED transaction's connection, autocommit off
-   * @param authorizeAndRecordHandoff called at most once, with exactly this connection and token
-   * @param cancellation the caller's token; cancelling it ends a wait for a lock promptly
-   * @return as the other overload
-   * @throws X what the callback threw, the same instance
+   * @param <X> the checked exception that the callback may throw
+   * @param transaction an open READ COMMITTED transaction with autocommit disabled
+   * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
+   *     return true only after checking authorization and recording the handoff
+   * @param cancellation a token that aborts lock waits and running statements
+   * @return a success with the callback's decision, or the first failed check of protocol section 6
+   * @throws X if the callback fails; rethrown unchanged after its writes are rolled back
+   * @throws IllegalStateException if another call on this fence is in progress
+   * @throws FenceException DUR101 or DUR115 if the transaction is unsuitable; it is left unchanged
+   * @throws java.util.concurrent.CancellationException if the token is canceled before the final
+   *     decision
+   * @throws HandoffViolationException if the callback swallowed an SQL error or changed the
+   *     session; its writes are rolled back
+   * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
+   *     connection
+   * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
+   *     transaction remains usable if PostgreSQL allows it
    */
   <X extends Exception> OperationResult<HandoffResult> execute(
       Connection transaction,
@@ -85,14 +102,15 @@ public interface HandoffFence {
       throws X;
 
   /**
-   * Returns when the handoff's transaction is proven to have committed. Call it after the commit,
-   * when the connection has been returned, and before the provider: {@code commit()} also returns
-   * after an SQL error that was swallowed, although PostgreSQL rolled back.
+   * Verifies that the handoff transaction committed. Call this after committing and releasing the
+   * connection, and before calling the provider. A successful {@code commit()} is not sufficient:
+   * it can return normally even though PostgreSQL rolled back after a swallowed SQL error.
    *
-   * @throws HandoffNotCommittedException when it has not committed, or nothing proves that it has:
-   *     do not call the provider
-   * @throws FenceException DUR103 when the store cannot be reached, DUR115 or DUR108 when it is
-   *     another store or epoch, or not the primary
+   * @param handoff the prepared handoff returned by {@code execute}
+   * @throws HandoffNotCommittedException if the commit cannot be confirmed; do not call the
+   *     provider
+   * @throws FenceException DUR103 if the store is unavailable, DUR115 if the database is a
+   *     different store or a standby, or DUR108 if the epoch has changed
    */
   void requireCommitted(HandoffResult handoff);
 }

@@ -4,23 +4,27 @@ import java.io.Serial;
 import java.util.Objects;
 
 /**
- * The transaction of a prepared handoff did not commit, or nothing proves that it did: the provider
- * must not be called.
+ * Thrown when the commit of a handoff transaction cannot be confirmed (DUR128). Do not call the
+ * provider.
  */
 public final class HandoffNotCommittedException extends FenceException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** Known outcome of the transaction. */
+  /** The transaction's status. */
   private final TransactionOutcome outcome;
 
-  /** Made by the library. */
+  /**
+   * Creates the exception.
+   *
+   * @param outcome the transaction's status
+   */
   public HandoffNotCommittedException(TransactionOutcome outcome) {
     super(Problem.HANDOFF_NOT_COMMITTED, String.valueOf(outcome));
     this.outcome = Objects.requireNonNull(outcome, "outcome");
   }
 
-  /** Returns what is known of the transaction. */
+  /** {@return the transaction's status at the time of the check} */
   public TransactionOutcome outcome() {
     return outcome;
   }

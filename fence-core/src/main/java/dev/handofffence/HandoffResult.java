@@ -1,11 +1,11 @@
 package dev.handofffence;
 
 /**
- * The fence's decision: provisional until the caller commits, and valid for this attempt only. Made
- * by the library.
+ * The decision of a {@link HandoffFence}. It is provisional until the transaction commits and
+ * applies only to the current attempt. Applications should not implement this interface.
  */
 public interface HandoffResult {
 
-  /** Returns whether the callback authorised and recorded the handoff. */
+  /** {@return whether the callback authorized and recorded the handoff} */
   boolean handoffPrepared();
 }

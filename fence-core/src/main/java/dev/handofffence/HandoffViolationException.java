@@ -4,18 +4,23 @@ import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The callback broke a rule of the handoff: it swallowed an SQL error, or changed the scope, role
- * or another setting of the session.
+ * Thrown when a handoff callback swallows an SQL error or changes the scope, role or another
+ * session setting (DUR126).
  *
- * <p>Its writes and its change of settings were rolled back; the transaction is usable and nothing
- * was prepared.
+ * <p>The callback's changes are rolled back and no handoff is prepared. The transaction remains
+ * usable.
  */
 public final class HandoffViolationException extends FenceException {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** Made by the library. */
-  public HandoffViolationException(String observed, @Nullable Throwable cause) {
-    super(Problem.CALLBACK_VIOLATION, observed, cause);
+  /**
+   * Creates the exception.
+   *
+   * @param detail what went wrong, without application data
+   * @param cause the underlying failure, or null
+   */
+  public HandoffViolationException(String detail, @Nullable Throwable cause) {
+    super(Problem.CALLBACK_VIOLATION, detail, cause);
   }
 }

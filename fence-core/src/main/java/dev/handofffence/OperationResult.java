@@ -3,27 +3,26 @@ package dev.handofffence;
 import java.util.Objects;
 
 /**
- * The ending of an operation that may be refused for a known reason: a value, or the one problem
- * that applied first.
+ * The result of an operation that can be rejected: either a value or a {@link Problem}. Immutable.
  *
- * <p>A refusal is a value because callers must handle it; misuse and infrastructure failures are
- * exceptions. Immutable.
+ * <p>Expected rejections are returned as values. Misuse and infrastructure failures are thrown as
+ * exceptions.
  *
- * @param <T> type of the value of a success
+ * @param <T> the value type
  */
 public sealed interface OperationResult<T> {
 
   /**
-   * The operation did what was asked.
+   * A successful result.
    *
-   * @param <T> type of the value
-   * @param value what came out of it
+   * @param <T> the value type
+   * @param value the operation's value
    */
   record Success<T>(T value) implements OperationResult<T> {
     /**
-     * Checks the values.
+     * Creates a successful result.
      *
-     * @param value what came out of it
+     * @param value a non-null value
      */
     public Success {
       Objects.requireNonNull(value, "value");
@@ -31,16 +30,16 @@ public sealed interface OperationResult<T> {
   }
 
   /**
-   * The operation was refused and changed nothing that its documentation does not name.
+   * A rejection. The operation made no changes unless its documentation states otherwise.
    *
-   * @param <T> type of the value
-   * @param problem why it was refused
+   * @param <T> the value type
+   * @param problem the reason for the rejection
    */
   record Failure<T>(Problem problem) implements OperationResult<T> {
     /**
-     * Checks the values.
+     * Creates a rejection.
      *
-     * @param problem why it was refused
+     * @param problem a non-null reason
      */
     public Failure {
       Objects.requireNonNull(problem, "problem");
@@ -48,34 +47,34 @@ public sealed interface OperationResult<T> {
   }
 
   /**
-   * {@return a success}
+   * {@return a successful result}
    *
-   * @param <T> type of the value
-   * @param value what came out of it
+   * @param <T> the value type
+   * @param value the operation's value
    */
   static <T> OperationResult<T> success(T value) {
     return new Success<>(value);
   }
 
   /**
-   * {@return a refusal}
+   * {@return a rejection}
    *
-   * @param <T> type of the value
-   * @param problem the entry of the catalog
+   * @param <T> the value type
+   * @param problem the reason for the rejection
    */
   static <T> OperationResult<T> failure(Problem problem) {
     return new Failure<>(problem);
   }
 
-  /** {@return whether it is a success} */
+  /** {@return whether the operation succeeded} */
   default boolean isSuccess() {
     return this instanceof Success;
   }
 
   /**
-   * {@return the value of a success}
+   * {@return the value of a successful result}
    *
-   * @throws FenceException when this is a failure; it carries the problem
+   * @throws FenceException with the reason if the operation was rejected
    */
   default T orElseThrow() {
     if (this instanceof Success<T> success) {

@@ -1,34 +1,33 @@
 package dev.handofffence;
 
 /**
- * Turns values into the bytes that the store keeps, and back. Must be thread-safe and stable: equal
- * values give equal bytes, or repeating a command is refused as a conflict.
+ * Serializes payloads and results. Implementations must be thread-safe and deterministic: if equal
+ * payloads produce different bytes, a duplicate request is rejected as a conflict (DUR102).
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public interface PayloadCodec<T> {
 
-  /**
-   * {@return a short name of the byte format, kept beside the bytes; 1 to 50 characters of {@code
-   * a-z 0-9 -}}
-   */
+  /** {@return the format name stored with each job: 1 to 50 characters from {@code a-z 0-9 -}} */
   String format();
 
   /**
-   * {@return the bytes of a value}
+   * Serializes a value.
    *
-   * @param value the value
-   * @throws Exception when the value cannot be encoded: acceptance refuses it, a result becomes
-   *     ambiguous
+   * @param value the payload or result
+   * @return the bytes to store
+   * @throws Exception if encoding fails; for a payload the request is rejected with DUR100, and for
+   *     a result the outcome becomes ambiguous
    */
   byte[] encode(T value) throws Exception;
 
   /**
-   * {@return the value of bytes that {@link #encode} returned, also of an earlier version}
+   * Deserializes a value.
    *
-   * @param bytes what {@link #encode} returned
-   * @throws Exception when they cannot be decoded: the Work is left to other workers, and suspended
-   *     as contract unavailable when ten in a row could not decode them
+   * @param bytes the output of {@link #encode}, possibly from an earlier application version
+   * @return the payload or result
+   * @throws Exception if decoding fails; the job is released to other workers and suspended after
+   *     ten consecutive failures (DUR109)
    */
   T decode(byte[] bytes) throws Exception;
 }

@@ -5,236 +5,242 @@ import java.net.URL;
 import java.util.Locale;
 
 /**
- * One entry of the diagnostics catalog: a fixed code with fixed texts (protocol section 7).
+ * The diagnostics catalog. Each entry has a stable code, a message, a likely cause and a fix.
  *
- * <p>The texts name no payload, identifier, SQL or server text, so that a problem can be logged and
- * shown as it is. Codes are never reused.
+ * <p>The texts contain no application data and are safe to log or display. Codes are never reused.
  */
 public enum Problem {
-  /** A request has a value outside its documented range. */
+  /** DUR100: An argument is invalid. */
   INVALID_REQUEST(
       "DUR100",
-      "The request is invalid.",
-      "A value is missing, too long, too large or outside its documented range.",
-      "Correct the named value; nothing was written."),
-  /**
-   * The operation needs an open READ COMMITTED transaction of the caller and was given something
-   * else.
-   */
+      "An argument is invalid.",
+      "A value is missing, malformed or outside its documented range.",
+      "Correct the argument named in the message. No changes were made."),
+  /** DUR101: An active READ COMMITTED read-write transaction is required. */
   TRANSACTION_REQUIRED(
       "DUR101",
       "An active READ COMMITTED read-write transaction is required.",
-      "The connection is closed, in autocommit mode, read-only, without a transaction, or has another isolation level.",
-      "Pass the Configuration or Connection of an open READ COMMITTED transaction with autocommit off."),
-  /** A command id or idempotency key is known with other content. */
+      "The connection is closed, read-only, in autocommit mode or at another isolation level."
+          + " This code is also used when a method that commits is called inside a transaction.",
+      "Pass the Configuration or Connection of an open READ COMMITTED transaction with "
+          + "autocommit disabled."),
+  /** DUR102: The request conflicts with an earlier request. */
   IDEMPOTENCY_CONFLICT(
       "DUR102",
-      "The command conflicts with an earlier one.",
-      "The command id or the idempotency key was used before, with a different content.",
-      "Repeat the earlier command unchanged; nothing was written. New keys are a new command, and its effect"
-          + " comes on top of that of the earlier one."),
-  /** The store cannot be reached or lost the connection. */
+      "The request conflicts with an earlier request.",
+      "A job with the same scope, contract name and key has a different payload, or an "
+          + "operator command ID was reused with different arguments.",
+      "Repeat the original request unchanged. Use a new key or command ID only if you intend "
+          + "an additional effect."),
+  /** DUR103: The store is unavailable. */
   STORE_UNAVAILABLE(
       "DUR103",
       "The store is unavailable.",
-      "The database cannot be reached, refuses connections or is shutting down.",
-      "Check the JDBC URL, the network and the server, then try again."),
-  /** The claim is no longer the current owner of its Work. */
+      "The database is unreachable, is refusing connections or is shutting down.",
+      "Check the JDBC URL, the network and the server, then retry."),
+  /** DUR104: The claim is no longer current. */
   CLAIM_LOST(
       "DUR104",
       "The claim is no longer current.",
-      "The lease was lost and another attempt owns the Work, or the Work was suspended, or the epoch was rotated.",
-      "Do not call the provider; return retryBeforeEffect and let the current owner go on."),
-  /** The lease of the claim has ended by the database's clock. */
+      "Another attempt has claimed the job, the job was suspended, or the epoch was rotated.",
+      "Do not call the provider. Return retryBeforeEffect."),
+  /** DUR105: The lease has expired. */
   LEASE_EXPIRED(
       "DUR105",
       "The lease has expired.",
-      "Renewal stopped: a stall, a lost connection, or the maximum lease lifetime.",
-      "Do not call the provider; return retryBeforeEffect. Lengthen the lease if attempts really take that long."),
-  /** An effect may have happened and nothing proves it either way. */
+      "The worker stalled or lost its connection, or the attempt exceeded its timeout.",
+      "Do not call the provider. Return retryBeforeEffect. If this recurs, increase the "
+          + "contract's lease duration or timeout."),
+  /** DUR106: The outcome of an attempt is ambiguous. */
   AMBIGUOUS_OUTCOME(
       "DUR106",
-      "The outcome of an effect is unknown.",
-      "An attempt ended after its permit without evidence of what the provider did.",
-      "Let the reconciler or an operator decide; the Work stays suspended until then."),
-  /** The scope was disabled. */
+      "The outcome of an attempt is ambiguous.",
+      "The attempt may have called the provider, but no result was recorded.",
+      "Resolve the job with a reconciler or WorkOperator.resolve(). It remains suspended "
+          + "until then."),
+  /** DUR107: The scope is disabled. */
   SCOPE_DISABLED(
       "DUR107",
       "The scope is disabled.",
-      "An operator disabled the scope; that is permanent.",
-      "Do not call the provider. Use another scope for new Work; resolve or cancel what is suspended."),
-  /** The active epoch is not this runtime's. */
+      "An operator has permanently disabled the scope.",
+      "Do not call the provider. Enqueue new jobs in another scope, and resolve or cancel the"
+          + " suspended jobs."),
+  /** DUR108: The epoch is not active. */
   EPOCH_MISMATCH(
       "DUR108",
-      "The epoch is not the active one.",
-      "The epoch was rotated after this process had started.",
-      "Restart the process: it takes the"
-          + " active epoch, unless the queue was built with another one. Work that was accepted in an"
-          + " earlier epoch waits for WorkOperator.release."),
-  /** No executor of this contract, or none that can decode its payload, is registered. */
+      "The epoch is not active.",
+      "The epoch was rotated after this process started, or the configured epoch is wrong.",
+      "Update the configured epoch, if any, and restart the process. An operator must release"
+          + " jobs from earlier epochs."),
+  /** DUR109: The contract cannot decode the job. */
   CONTRACT_UNAVAILABLE(
       "DUR109",
-      "The contract is unavailable.",
-      "Ten times in a row a worker could not read the payload.",
-      "Deploy a worker whose contract can read it, then run the Work again."),
-  /** The Work has ended. */
+      "The contract cannot decode the job.",
+      "The stored version or format is not supported, or the codec failed. A job is suspended"
+          + " after ten consecutive decoding failures.",
+      "Deploy a contract that can decode the payload, then retry the job."),
+  /** DUR110: The job has already finished. */
   WORK_TERMINAL(
       "DUR110",
-      "The Work has ended.",
-      "It succeeded, failed or was canceled.",
+      "The job has already finished.",
+      "The job succeeded, failed or was canceled.",
       "Do not call the provider."),
-  /** There is no such Work in the scope. */
+  /** DUR111: The job does not exist in this scope. */
   WORK_NOT_FOUND(
       "DUR111",
-      "The Work does not exist in this scope.",
-      "The id is wrong, belongs to another scope, or the Work was removed by retention.",
-      "Check the scope and the id."),
-  /** The Work changed since the caller looked at it. */
+      "The job does not exist in this scope.",
+      "The ID is wrong, the job belongs to another scope, or retention has removed it.",
+      "Check the scope and the job ID."),
+  /** DUR112: The job was modified concurrently. */
   REVISION_CONFLICT(
       "DUR112",
-      "The Work has another revision.",
-      "It changed after it was read.",
-      "Read it again and decide anew."),
-  /** The scope was never used on this store. */
+      "The job was modified concurrently.",
+      "The job's revision changed after it was read.",
+      "Reload the job and repeat the command if it still applies."),
+  /** DUR113: The scope does not exist in this store. */
   SCOPE_NOT_FOUND(
       "DUR113",
-      "The scope does not exist on this store.",
-      "Nothing was ever accepted in it, or the store is another one.",
-      "Check the scope and the store."),
-  /** The database is not the configured store. */
+      "The scope does not exist in this store.",
+      "No job has been enqueued in this scope, or the connection points to a different store.",
+      "Check the scope name and the JDBC URL."),
+  /** DUR115: The database is not the configured store. */
   STORE_MISMATCH(
       "DUR115",
       "The database is not the configured store.",
-      "The connection leads to another database, or the store was replaced.",
-      "Check the JDBC URL and the configured store id; WorkStore.storeId() is that of the database."),
-  /** The transition is not legal from the current state. */
+      "The connection points to a different database, or the store was replaced.",
+      "Check the JDBC URL, and compare the configured store ID with WorkStore.storeId()."),
+  /** DUR116: The command is not allowed in the job's current state. */
   TRANSITION_REJECTED(
       "DUR116",
-      "The transition is not allowed in the current state.",
-      "The state machine has no such step from here.",
-      "Read the Work again and choose a command that its state allows."),
-  /** The command needs evidence that it did not bring. */
+      "The command is not allowed in the job's current state.",
+      "The state machine has no such transition from this state.",
+      "Reload the job and choose a command that is valid for its state."),
+  /** DUR117: The command requires evidence. */
   EVIDENCE_REQUIRED(
       "DUR117",
-      "The command needs proof.",
-      "The provider safety of the Work asks for evidence or a result that was not given.",
-      "Repeat the command with the evidence."),
-  /** The same command is being carried out right now. */
+      "The command requires evidence.",
+      "The job's provider safety requires evidence or a result, and none was supplied.",
+      "Check the outcome with the provider and resolve the job with that evidence."),
+  /** DUR118: A conflicting operation is in progress. */
   COMMAND_IN_PROGRESS(
       "DUR118",
-      "The command is in progress.",
-      "Another session is carrying out the command with this id, or holds the Work that it is about.",
-      "Try again with the same command id."),
-  /** No live invocation is bound to the fence. */
+      "A conflicting operation is in progress.",
+      "Another session is running a command with the same ID or is modifying the job.",
+      "Retry with the same command ID or key."),
+  /** DUR120: The fence is not bound to a running invocation. */
   NO_LIVE_INVOCATION(
       "DUR120",
-      "No live invocation is bound to this fence.",
-      "The fence was used before or after its executor ran, or by another invocation.",
-      "Use the fence only inside the execute call of the executor it was made for."),
-  /** The exact permit of this claim is absent or not admitted. */
+      "The fence is not bound to a running invocation.",
+      "The fence was used outside the execute() call that it belongs to.",
+      "Use the fence only during that execute() call."),
+  /** DUR121: The claim has no valid permit. */
   PERMIT_INVALID(
       "DUR121",
-      "There is no admitted permit of this claim.",
-      "The permit is absent, settled, or belongs to another claim.",
-      "Do not call the provider; return retryBeforeEffect."),
-  /** Cancellation of the Work was requested. */
+      "The claim has no valid permit.",
+      "The permit is missing, is already settled or belongs to another claim.",
+      "Do not call the provider. Return retryBeforeEffect."),
+  /** DUR122: Cancellation of the job was requested. */
   CANCELLATION_REQUESTED(
       "DUR122",
-      "Cancellation of the Work was requested.",
-      "An operator or the application asked for it.",
-      "Do not call the provider; return retryBeforeEffect."),
-  /** The execution deadline of the Work has passed, or had passed before it could be accepted. */
+      "Cancellation of the job was requested.",
+      "An operator or the application canceled the job while it was running.",
+      "Do not call the provider. Return retryBeforeEffect."),
+  /** DUR123: The deadline has passed. */
   DEADLINE_PASSED(
       "DUR123",
-      "The execution deadline has passed.",
-      "The deadline of the Work, or of the request, has passed by the database's clock.",
-      "Do not call the provider; return failedWithoutEffect or retryBeforeEffect. A request needs a later deadline."),
-  /** An executor reported success without a prepared handoff. */
+      "The deadline has passed.",
+      "The database clock has reached the deadline of the job or request.",
+      "When enqueueing, set a later deadline. In an executor, return failedWithoutEffect or "
+          + "retryBeforeEffect without calling the provider."),
+  /** DUR124: An executor reported success without a prepared handoff. */
   HANDOFF_MISSING(
       "DUR124",
       "An executor reported success without a prepared handoff.",
-      "It called the provider without asking the fence, or its handoff was refused.",
-      "Call the provider in thenSend of work.handOff(...), or after a prepared fence().execute. Where a"
-          + " second effect does no harm, make the contract IDEMPOTENT."),
+      "The executor bypassed the fence or ignored a rejected handoff.",
+      "Call the provider in work.handOff(...).thenSend(...), or after fence().execute() has "
+          + "prepared a handoff. If the call is safe to repeat, declare the contract IDEMPOTENT."),
 
-  /** An executor used the handoff in a way that cannot work. */
+  /** DUR125: A handoff is not allowed here. */
   HANDOFF_MISUSED(
       "DUR125",
-      "The handoff was used in a way that cannot work.",
-      "It was begun inside the step of another one, after a send of the same attempt, or inside a"
-          + " transaction of the application.",
-      "Begin one handoff in an attempt, outside of transactions. Two effects are two Works."),
+      "A handoff is not allowed here.",
+      "The handoff was started inside another handoff, inside an application transaction, or "
+          + "after the attempt had called the provider.",
+      "Start one handoff per attempt, outside any transaction. Use a separate job for each "
+          + "effect."),
 
-  /** The callback of a handoff broke a rule. */
+  /** DUR126: The handoff callback performed a forbidden operation. */
   CALLBACK_VIOLATION(
       "DUR126",
-      "The callback broke a rule of the handoff.",
-      "It swallowed an SQL error, or changed the role or a setting of the session.",
-      "Let SQL errors out of the callback and leave the session as it is. Do not call the provider."),
+      "The handoff callback performed a forbidden operation.",
+      "The callback swallowed an SQL error, or changed the role or a session setting.",
+      "Do not call the provider. Let SQL errors propagate from the callback, and do not "
+          + "change session settings."),
 
-  /** The fence does not know the state of the caller's transaction. */
+  /** DUR127: The transaction state is unknown. */
   TRANSACTION_STATE_UNKNOWN(
       "DUR127",
-      "The state of the transaction is unknown.",
-      "The callback ended the transaction, or it could not be restored.",
+      "The transaction state is unknown.",
+      "The callback committed or rolled back the transaction, or cleanup failed.",
       "Roll back, close the connection and do not call the provider."),
 
-  /** The commit of a handoff is not proven. */
+  /** DUR128: The commit of the handoff could not be confirmed. */
   HANDOFF_NOT_COMMITTED(
       "DUR128",
-      "The handoff's transaction is not proven to have committed.",
-      "It was rolled back, still runs, or the server has forgotten it.",
-      "Do not call the provider; return retryBeforeEffect."),
+      "The commit of the handoff could not be confirmed.",
+      "The transaction was rolled back or is still open, or its status is no longer "
+          + "available.",
+      "Do not call the provider. Return retryBeforeEffect."),
 
-  /** The schema is missing. */
+  /** DUR400: The durable schema is missing. */
   SCHEMA_MISSING(
       "DUR400",
       "The durable schema is missing.",
-      "The migrations were not applied to this database.",
-      "Apply the Flyway migrations of this library, then grant the roles."),
-  /** The schema is older than this library needs. */
+      "The migrations have not been applied to this database.",
+      "Call WorkStore.deploy(), or apply the library's Flyway migrations and grant the roles."),
+  /** DUR401: The durable schema is too old for this library version. */
   SCHEMA_TOO_OLD(
       "DUR401",
-      "The durable schema is too old for this library.",
-      "The library was updated before the migrations were applied.",
+      "The durable schema is too old for this library version.",
+      "The library was upgraded before its migrations were applied.",
       "Apply the Flyway migrations of this library version."),
-  /** The schema no longer admits this library version. */
+  /** DUR402: The durable schema is too new for this library version. */
   SCHEMA_TOO_NEW(
       "DUR402",
-      "The durable schema is too new for this library.",
-      "A newer library version migrated the store and no longer admits this one.",
-      "Update the library."),
-  /** The store row is absent or contradicts itself. */
+      "The durable schema is too new for this library version.",
+      "A later release migrated the store to a schema that this version does not support.",
+      "Upgrade the library."),
+  /** DUR403: The durable schema or its privileges are inconsistent. */
   SCHEMA_INCONSISTENT(
       "DUR403",
-      "The durable schema is inconsistent.",
-      "A role lacks a grant, the data sources of runtime and dispatcher are swapped, the store row is"
-          + " absent, or part of the schema was changed by hand.",
-      "Call WorkStore.deploy(), as after every update, and check which role each data source logs in as;"
-          + " if that is right, restore what was changed from the migrations or a backup."),
-  /** The process that activates Work has not reported for too long. */
+      "The durable schema or its privileges are inconsistent.",
+      "A role lacks privileges, the runtime and dispatcher data sources are swapped, the "
+          + "store row is missing, or the schema was modified manually.",
+      "Run `fence doctor` and check the role of each data source. Call WorkStore.deploy() to "
+          + "restore privileges, and revert any manual schema changes."),
+  /** DUR404: The worker is not making progress. */
   WORKER_STALLED(
       "DUR404",
-      "The activator is stale.",
-      "No pass has ended for longer than the health bound.",
-      "Check the worker host and its database connections."),
-  /** A lock was not free in time, a statement was cancelled, or the server ended a deadlock. */
+      "The worker is not making progress.",
+      "The worker has not completed a poll within the stall threshold.",
+      "Check the worker process and its database connections."),
+  /** DUR406: The store is busy. */
   STORE_BUSY(
       "DUR406",
       "The store is busy.",
-      "A lock was not free in time, a statement was cancelled by its timeout or by a person, or the"
-          + " server ended a deadlock.",
-      "The worker tries again by itself. If it goes on, look in pg_stat_activity for long"
-          + " transactions and for locks on the tables of schema durable."),
-  /** Executors, reconcilers or listeners of ends have not returned in time. */
+      "A lock wait timed out, a statement timed out or was canceled, or the server detected a"
+          + " deadlock.",
+      "Retry the operation; workers retry automatically. If this persists, check "
+          + "pg_stat_activity for long transactions that hold locks in schema durable."),
+  /** DUR407: Application callbacks are not returning. */
   EXECUTORS_STUCK(
       "DUR407",
-      "Calls of the application do not return.",
-      "Executors or reconcilers still run although their leases have ended; each keeps its place. Or a"
-          + " listener that is told how Work ended has not returned for a minute: this worker goes on"
-          + " with other ends, until three listeners hang, or fewer where its pool is small.",
-      "Give every call in them a timeout, that of the provider's client shorter than the lease. Restart"
-          + " the process to get the places back.");
+      "Application callbacks are not returning.",
+      "An executor or reconciler still occupies a slot after its lease expired, or a "
+          + "completion callback has been running for over a minute. Completion events stop being "
+          + "processed when three callbacks are stuck, or fewer with a small connection pool.",
+      "Set a timeout on every blocking call, and keep the provider timeout below the lease "
+          + "duration. Restart the process to free the slots.");
 
   private static final String PAGE = "docs/diagnostics.md";
 
@@ -255,32 +261,32 @@ public enum Problem {
     return code;
   }
 
-  /** {@return what is wrong, in one sentence} */
+  /** {@return a one-sentence summary} */
   public String message() {
     return message;
   }
 
-  /** {@return why that happens} */
+  /** {@return the likely cause} */
   public String cause() {
     return cause;
   }
 
-  /** {@return what to do about it} */
+  /** {@return the recommended action} */
   public String fix() {
     return fix;
   }
 
   /**
-   * {@return where the entry stands in the page {@code docs/diagnostics.md}: an address that the
-   * running application can open, since the page is packed with the library}
+   * {@return the location of this entry in the copy of {@code docs/diagnostics.md} bundled with the
+   * library}
    */
   public URI docs() {
-    URL packed = Problem.class.getResource("/durable/" + PAGE);
-    String page = packed == null ? PAGE : packed.toString(); // repacked without it
+    URL bundled = Problem.class.getResource("/durable/" + PAGE);
+    String page = bundled == null ? PAGE : bundled.toString(); // A shaded JAR may omit it.
     return URI.create(page + "#" + code.toLowerCase(Locale.ROOT));
   }
 
-  /** Returns code and name, as both are searched for: {@code DUR115 STORE_MISMATCH}. */
+  /** Returns the code and name, for example {@code DUR115 STORE_MISMATCH}. */
   @Override
   public String toString() {
     return code + " " + name();

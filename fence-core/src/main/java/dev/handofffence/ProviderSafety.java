@@ -1,18 +1,25 @@
 package dev.handofffence;
 
-/** Decides what follows an unknown outcome (protocol section 5). */
+/**
+ * Declares whether a provider call is safe to repeat, which determines how ambiguous outcomes are
+ * handled (protocol section 5).
+ */
 public enum ProviderSafety {
-  /** Repeating the effect changes nothing: an unknown outcome is retried. */
+  /** Repeating the call is harmless. Ambiguous outcomes are retried. */
   IDEMPOTENT,
   /**
-   * The provider drops repetitions of the same activity id: an unknown outcome is retried with it.
+   * The provider deduplicates calls by {@link Work#providerKey}. Ambiguous outcomes are retried
+   * with the same key.
    */
   PROVIDER_KEYED,
   /**
-   * The provider has to be asked first: an unknown outcome is suspended for the reconciler or an
-   * operator.
+   * The provider can be queried for the outcome. An ambiguous outcome suspends the job until a
+   * {@link WorkReconciler} or an operator resolves it.
    */
   RECONCILE_BEFORE_RETRY,
-  /** Only a person can tell: an unknown outcome is suspended for an operator. */
+  /**
+   * The outcome cannot be determined automatically. An ambiguous outcome suspends the job until an
+   * operator resolves it.
+   */
   MANUAL_RESOLUTION
 }

@@ -1,25 +1,33 @@
 package dev.handofffence;
 
+import static dev.handofffence.internal.validation.Arguments.between;
+import static dev.handofffence.internal.validation.Arguments.format;
+import static dev.handofffence.internal.validation.Arguments.invalid;
+
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Number and times of the attempts of a Work. Immutable.
+ * Controls how often and when a job is attempted (protocol section 5). Immutable.
  *
- * <p>The delay after the first attempt doubles with each further one, up to the longest delay. A
- * plan ({@link #schedule}) gives the times itself.
+ * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes. Use
+ * {@link #schedule} for fixed times.
+ *
+ * <pre>{@code
+ * RetryPolicy.maxAttempts(10).backoff(Duration.ofSeconds(5), Duration.ofHours(1))
+ * }</pre>
  */
 public final class RetryPolicy {
 
-  private static final int MOST_ATTEMPTS = 1_000_000;
-  private static final int MOST_OFFSETS = 256;
-  private static final Duration SHORTEST = Duration.ofMillis(1);
-  private static final Duration LONGEST_DELAY = Duration.ofDays(366);
-  private static final Duration OLDEST = Duration.ofDays(3_660);
-  private static final Duration FIRST_DELAY = Duration.ofSeconds(1);
-  private static final Duration LAST_DELAY = Duration.ofMinutes(15);
+  private static final int MAX_ATTEMPTS = 1_000_000;
+  private static final int MAX_OFFSETS = 256;
+  private static final Duration MIN_DURATION = Duration.ofMillis(1);
+  private static final Duration MAX_DELAY = Duration.ofDays(366);
+  private static final Duration MAX_AGE = Duration.ofDays(3_660);
+  private static final Duration DEFAULT_INITIAL_DELAY = Duration.ofSeconds(1);
+  private static final Duration DEFAULT_MAX_DELAY = Duration.ofMinutes(15);
 
   private final int maxAttempts;
   private final Duration initialDelay;
@@ -41,111 +49,116 @@ public final class RetryPolicy {
   }
 
   /**
-   * Tries again until this time has passed since the first attempt was due: after 1, 2, 4 seconds
-   * and so on, at most 15 minutes apart.
+   * Creates a policy that retries for a period of time, measured from when the first attempt was
+   * due.
+   *
+   * @param maxAge 1 ms to 3,660 days
+   * @return a policy with the default backoff and at most 1,000,000 attempts
+   * @throws FenceException DUR100 if the value is out of range
    */
-  public static RetryPolicy during(Duration time) {
-    return maxAttempts(MOST_ATTEMPTS).maxAge(time);
+  public static RetryPolicy during(Duration maxAge) {
+    return maxAttempts(MAX_ATTEMPTS).maxAge(maxAge);
   }
 
   /**
-   * Makes this many attempts, 1 second to 15 minutes apart.
+   * Creates a policy that limits the number of attempts.
    *
-   * @param most 1 to 1,000,000
+   * @param maxAttempts 1 to 1,000,000, including the first attempt
+   * @return a policy with the default backoff and no maximum age
+   * @throws FenceException DUR100 if the value is out of range
    */
-  public static RetryPolicy maxAttempts(int most) {
-    if (most < 1 || most > MOST_ATTEMPTS) {
-      throw invalid("attempts is " + most + "; allowed are 1 to 1,000,000");
-    }
-    return new RetryPolicy(most, FIRST_DELAY, LAST_DELAY, Optional.empty(), List.of());
+  public static RetryPolicy maxAttempts(int maxAttempts) {
+    between("maxAttempts", maxAttempts, 1, MAX_ATTEMPTS);
+    return new RetryPolicy(
+        maxAttempts, DEFAULT_INITIAL_DELAY, DEFAULT_MAX_DELAY, Optional.empty(), List.of());
   }
 
   /**
-   * Makes an attempt at each of these times after acceptance. Times that have gone by are passed
-   * over.
+   * Creates a policy with attempts at fixed offsets from the enqueue time. Offsets that have
+   * already passed are skipped.
    *
-   * @param offsets 1 to 256, increasing; the first is zero
+   * @param offsets 1 to 256 strictly increasing durations in whole microseconds, starting at zero
+   *     and not exceeding 3,660 days
+   * @return a policy with one attempt per offset
+   * @throws FenceException DUR100 if the offsets are invalid
    */
   public static RetryPolicy schedule(List<Duration> offsets) {
-    List<Duration> plan = List.copyOf(offsets);
-    if (plan.isEmpty() || plan.size() > MOST_OFFSETS) {
-      throw invalid("attempt plan with " + plan.size() + " times; allowed are 1 to 256");
+    List<Duration> schedule = List.copyOf(offsets);
+    between("offsets size", schedule.size(), 1, MAX_OFFSETS);
+    if (!schedule.get(0).isZero()) {
+      throw invalid("offsets[0] must be zero, but was " + format(schedule.get(0)));
     }
-    if (!plan.get(0).isZero()) {
-      throw invalid("the first time of the attempt plan is " + plan.get(0) + "; it must be zero");
-    }
-    for (int i = 1; i < plan.size(); i++) {
-      if (!plan.get(i).equals(plan.get(i).truncatedTo(ChronoUnit.MICROS))) {
-        throw invalid("time " + (i + 1) + " of the attempt plan is not in whole microseconds");
+    for (int i = 1; i < schedule.size(); i++) {
+      if (!schedule.get(i).equals(schedule.get(i).truncatedTo(ChronoUnit.MICROS))) {
+        throw invalid(
+            "offsets[" + i + "] must be in whole microseconds, but was " + schedule.get(i));
       }
-      if (plan.get(i).compareTo(plan.get(i - 1)) <= 0) {
-        throw invalid("time " + (i + 1) + " of the attempt plan is not after the one before");
+      if (schedule.get(i).compareTo(schedule.get(i - 1)) <= 0) {
+        throw invalid(
+            "offsets["
+                + i
+                + "] must be greater than the previous offset, but was "
+                + format(schedule.get(i)));
       }
     }
-    checkAge(plan.get(plan.size() - 1), Duration.ZERO);
-    return new RetryPolicy(plan.size(), FIRST_DELAY, LAST_DELAY, Optional.empty(), plan);
+    between("the last offset", schedule.get(schedule.size() - 1), Duration.ZERO, MAX_AGE);
+    return new RetryPolicy(
+        schedule.size(), DEFAULT_INITIAL_DELAY, DEFAULT_MAX_DELAY, Optional.empty(), schedule);
   }
 
   /**
-   * Sets the delays between attempts. With a plan they are used after a worker was lost.
+   * Sets the exponential backoff. With a {@link #schedule}, it applies only after a lost lease.
    *
-   * @param first at least 1 ms
-   * @param longest at least the first, at most 366 days
+   * @param initialDelay the delay before the first retry, at least 1 ms; default: 1 second
+   * @param maxDelay the maximum delay, from {@code initialDelay} to 366 days; default: 15 minutes
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if a value is out of range
    */
-  public RetryPolicy backoff(Duration first, Duration longest) {
-    if (first.compareTo(SHORTEST) < 0 || longest.compareTo(LONGEST_DELAY) > 0) {
+  public RetryPolicy backoff(Duration initialDelay, Duration maxDelay) {
+    between("initialDelay", initialDelay, MIN_DURATION, MAX_DELAY);
+    between("maxDelay", maxDelay, initialDelay, MAX_DELAY);
+    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, maxAge, offsets);
+  }
+
+  /**
+   * Sets the period in which attempts may start, measured from when the first attempt was due.
+   * Default: unlimited.
+   *
+   * @param maxAge 1 ms to 3,660 days, and greater than the last offset of a schedule
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public RetryPolicy maxAge(Duration maxAge) {
+    between("maxAge", maxAge, MIN_DURATION, MAX_AGE);
+    if (!offsets.isEmpty() && maxAge.compareTo(offsets.get(offsets.size() - 1)) <= 0) {
       throw invalid(
-          "retry delays are " + first + " to " + longest + "; allowed are PT0.001S to PT8784H");
+          "maxAge must be greater than the last offset of the schedule, but was " + format(maxAge));
     }
-    if (longest.compareTo(first) < 0) {
-      throw invalid("the longest retry delay " + longest + " is below the first, " + first);
-    }
-    return new RetryPolicy(maxAttempts, first, longest, maxAge, offsets);
+    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, Optional.of(maxAge), offsets);
   }
 
-  /**
-   * Lets no attempt begin when this time has passed since the first one was due: at acceptance, or
-   * after the delay of the request.
-   *
-   * @param age 1 ms to 3,660 days; with a plan, more than its last time
-   */
-  public RetryPolicy maxAge(Duration age) {
-    checkAge(age, SHORTEST);
-    if (!offsets.isEmpty() && age.compareTo(offsets.get(offsets.size() - 1)) <= 0) {
-      throw invalid("the age limit " + age + " is not after the last time of the attempt plan");
-    }
-    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, Optional.of(age), offsets);
-  }
-
+  /** {@return the maximum number of attempts, including the first} */
   public int maxAttempts() {
     return maxAttempts;
   }
 
+  /** {@return the delay before the first retry} */
   public Duration initialDelay() {
     return initialDelay;
   }
 
+  /** {@return the maximum delay between attempts} */
   public Duration maxDelay() {
     return maxDelay;
   }
 
-  /** Returns how long after the first one was due an attempt may begin; empty for ever. */
+  /** {@return the period in which attempts may start, or empty if unlimited} */
   public Optional<Duration> maxAge() {
     return maxAge;
   }
 
-  /** Returns the times of the plan; empty when the delays decide. */
+  /** {@return the schedule's offsets, or an empty list if the policy uses backoff} */
   public List<Duration> offsets() {
     return offsets;
-  }
-
-  private static void checkAge(Duration age, Duration least) {
-    if (age.compareTo(least) < 0 || age.compareTo(OLDEST) > 0) {
-      throw invalid("attempts up to " + age + " after acceptance; allowed are up to PT87840H");
-    }
-  }
-
-  private static FenceException invalid(String observed) {
-    return new FenceException(Problem.INVALID_REQUEST, observed);
   }
 }

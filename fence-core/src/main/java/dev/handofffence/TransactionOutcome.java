@@ -1,16 +1,16 @@
 package dev.handofffence;
 
-/** Outcome of the transaction of a handoff (protocol section 6). */
+/** The status of a handoff transaction (protocol section 6). */
 public enum TransactionOutcome {
-  /** It committed; its writes are durable. */
+  /** The transaction committed and its writes are durable. */
   COMMITTED,
-  /** It rolled back, also to a savepoint before the handoff, or its server crashed before. */
+  /** The handoff was undone by a rollback, a rollback to a savepoint or a server crash. */
   ABORTED,
-  /** It is still running and may end either way. */
+  /** The transaction is still open. */
   IN_PROGRESS,
   /**
-   * Nothing proves it any more: the server has forgotten it, or the permit has been settled or
-   * locked by another transaction since.
+   * The status is no longer available: the server has discarded it, or another transaction has
+   * since settled or locked the permit.
    */
   UNKNOWN
 }

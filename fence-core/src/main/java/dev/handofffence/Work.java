@@ -6,47 +6,51 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * An accepted Work as it was when it was read.
+ * A snapshot of a job.
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public interface Work<P, R> {
 
-  /** Returns the id, which is also the {@link #providerKey}. */
+  /** {@return the job ID, which is also the {@link #providerKey}} */
   UUID id();
 
   /**
-   * Returns the idempotency key for the provider: the same for all attempts, and when a person lets
-   * the Work run again.
+   * {@return the idempotency key to send to the provider; it is the same for every attempt,
+   * including operator retries}
    */
   default UUID providerKey() {
     return id();
   }
 
+  /** {@return the job's scope, usually a tenant} */
   String scope();
 
-  /** Returns the key that it was accepted with. */
+  /** {@return the key passed to {@link WorkContract#request}} */
   String key();
 
+  /** {@return the payload, converted to the contract's current version} */
   P payload();
 
+  /** {@return the job's state when this snapshot was read} */
   WorkState state();
 
-  /** Returns what the provider answered; empty unless the Work succeeded with a result. */
+  /** {@return the provider's result, or empty unless the job succeeded with a result} */
   Optional<R> result();
 
   /**
-   * Returns why the Work waits, failed or was canceled: the last code of its executor, the reason
-   * of its suspension or a DUR code. Empty when there is nothing to say.
+   * {@return the reason the job is waiting, failed or was canceled, if any: an exit code, a
+   * suspension reason or a DUR code}
    */
   Optional<String> code();
 
-  /** Returns the number of attempts that count. */
+  /** {@return the number of attempts that count toward the retry limit} */
   int attempt();
 
-  /** Returns when the next attempt may begin; empty when none is planned. */
+  /** {@return the earliest start of the next attempt, or empty if none is scheduled} */
   Optional<Instant> dueAt();
 
+  /** {@return the headers set with {@link WorkRequest#header}} */
   Map<String, String> headers();
 }

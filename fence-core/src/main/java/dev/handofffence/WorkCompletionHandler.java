@@ -3,22 +3,25 @@ package dev.handofffence;
 import org.jooq.DSLContext;
 
 /**
- * Tells the application that a Work has ended: by a worker, a deadline, a cancellation or a person.
+ * A callback for jobs that have succeeded, failed or been canceled. Implement it on the executor
+ * and enable {@link WorkContract#notifyOnCompletion}.
  *
- * <p>The transaction that ends the Work leaves a notice. A worker calls this method in one
- * transaction with the removal of the notice, so what is written on {@code tx} happens exactly
- * once. Accept the next Work here to build a chain.
+ * <p>The transaction that finishes a job also stores a completion event. A worker runs the callback
+ * and deletes the event in one transaction, so the callback's writes commit exactly once. To chain
+ * jobs, enqueue the next job in that transaction.
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public interface WorkCompletionHandler<P, R> {
 
   /**
-   * Writes what follows from the end. Work that a person lets run again after a failure ends once
-   * more, and is told once more.
+   * Handles a finished job. If an operator retries a failed job, this method is called again when
+   * the job next finishes.
    *
-   * @throws Exception anything; the transaction is rolled back and tried again later
+   * @param tx the transaction to write in; do not commit or roll it back
+   * @param work the finished job
+   * @throws Exception if the callback fails; its writes are rolled back and it is retried later
    */
   void onCompletion(DSLContext tx, Work<P, R> work) throws Exception;
 }

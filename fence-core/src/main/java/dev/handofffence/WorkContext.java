@@ -5,44 +5,59 @@ import java.util.function.Function;
 import org.jooq.DSLContext;
 
 /**
- * One attempt of a Work. Valid until {@code execute} returns.
+ * The context of one attempt. Valid until {@link WorkExecutor#execute} returns.
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public interface WorkContext<P, R> extends Work<P, R> {
 
   /**
-   * Decides whether this attempt may still have its effect. {@code thenSend} begins a transaction,
-   * locks the library's rows, runs the step, commits, returns the connection and proves the commit;
-   * then it calls the provider.
+   * Creates a handoff that checks whether this attempt may still cause its effect (protocol section
+   * 6).
    *
-   * <p>If any of this fails, nothing is sent and the Work is tried again, with a code for the
-   * reason.
+   * <p>{@link Handoff#thenSend} starts a transaction, locks the job, runs the callback, commits and
+   * releases the connection. It calls the provider only after the commit is confirmed. If an
+   * earlier stage fails, the provider is not called and the retry policy applies.
+   *
+   * @param callback checks authorization and records the handoff
+   * @return the pending handoff
    */
-  Handoff<Void, R> handOff(Callback step);
+  Handoff<Void, R> handOff(Callback callback);
 
   /**
-   * Does the same for a send that needs what was read under the lock, such as the current card.
+   * Creates a handoff whose callback passes a value, such as the current payment method, to the
+   * provider call. See {@link #handOff} for the sequence.
    *
-   * @param step returns empty to deny the handoff
+   * @param <T> the type of the value
+   * @param callback checks authorization, records the handoff and returns the value; returns empty
+   *     to deny the handoff
+   * @return the pending handoff
    */
-  <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> step);
+  <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback);
 
-  /** Fires on loss of the lease, cancellation, deadline, timeout and shutdown. */
+  /**
+   * {@return a token that is canceled on lease loss, job cancellation, deadline, timeout or worker
+   * shutdown}
+   */
   CancellationToken cancellation();
 
-  /** Returns the fence for transactions that you begin and commit yourself. */
+  /** {@return the fence for handoffs in transactions that you manage yourself} */
   HandoffFence fence();
 
-  /** The application's part of a handoff: database work on {@code tx}, and nothing else. */
+  /**
+   * The application's part of a handoff. It must only access the database through the given
+   * transaction.
+   */
   @FunctionalInterface
   interface Callback {
 
     /**
-     * Reads the authority again, under a lock, and records the handoff.
+     * Checks that the effect is still authorized and records the handoff. Lock the rows that the
+     * decision depends on.
      *
-     * @return false to deny the handoff, which rolls back what this step wrote
+     * @param tx the handoff transaction
+     * @return true to proceed; false to deny the handoff and roll back the callback's writes
      */
     boolean authorizeAndRecord(DSLContext tx);
   }

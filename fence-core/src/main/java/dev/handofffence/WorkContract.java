@@ -1,6 +1,11 @@
 package dev.handofffence;
 
+import static dev.handofffence.internal.validation.Arguments.between;
+import static dev.handofffence.internal.validation.Arguments.format;
+import static dev.handofffence.internal.validation.Arguments.invalid;
+
 import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.store.Identifiers;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,18 +17,24 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Contract between the acceptors and the executors of one kind of Work. Immutable; a constant of
- * the application.
+ * Defines a job type: its name, payload and result types, provider safety and policies. Immutable;
+ * usually declared as a constant.
  *
- * <p>The name is stored with each Work: do not derive it from a class, which may be renamed. A Work
- * keeps the settings that it was accepted with.
+ * <pre>{@code
+ * static final WorkContract<Charge, String> CHARGE =
+ *     WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
+ *         .retryPolicy(RetryPolicy.maxAttempts(10));
+ * }</pre>
  *
- * @param <P> type of the payload
- * @param <R> type of the result; {@code Void} for none
+ * <p>The name is part of each job's identity and must remain stable, so do not derive it from a
+ * class name. Changing a contract's settings does not affect jobs that are already enqueued.
+ *
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public final class WorkContract<P, R> {
 
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:-]{1,200}");
+  private static final Duration MIN_DURATION = Duration.ofMillis(100);
   private static final Pattern FORMAT = Pattern.compile("[a-z0-9-]{1,50}");
   private static final Duration DAY = Duration.ofDays(1);
 
@@ -33,7 +44,7 @@ public final class WorkContract<P, R> {
   private final PayloadCodec<R> result;
   private final ProviderSafety providerSafety;
   private final Options options;
-  private final Map<Integer, PayloadCodec<P>> older;
+  private final Map<Integer, PayloadCodec<P>> upgrades;
 
   private record Options(
       RetryPolicy retry, Duration timeout, Duration lease, boolean notifyOnCompletion) {}
@@ -45,223 +56,270 @@ public final class WorkContract<P, R> {
       PayloadCodec<R> result,
       ProviderSafety providerSafety,
       Options options,
-      Map<Integer, PayloadCodec<P>> older) {
+      Map<Integer, PayloadCodec<P>> upgrades) {
     this.name = name;
     this.version = version;
     this.payload = payload;
     this.result = result;
     this.providerSafety = providerSafety;
     this.options = options;
-    this.older = older;
+    this.upgrades = upgrades;
   }
 
   /**
-   * Makes a contract from the four values that have no default.
+   * Creates a contract with the built-in codecs. {@code String} is stored as UTF-8, {@code byte[]}
+   * unchanged, and other types as JSON. Use {@code Void} for a job without a result.
    *
-   * <p>{@code String} and {@code byte[]} are stored as they are, and a result of {@code Void} is
-   * none. Other types become JSON, which needs Jackson.
-   *
-   * @param name 1 to 200 characters of {@code A-Z a-z 0-9 . _ : -}
-   * @param whenOutcomeUnknown decides what follows when the outcome of an effect is unknown
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param payload the payload class
+   * @param result the result class
+   * @param providerSafety how ambiguous outcomes are handled
+   * @return a contract with version 1 and default settings
+   * @throws FenceException DUR100 if the name is invalid or the payload type is {@code Void}
+   * @throws IllegalStateException if JSON is required and neither Jackson 2 nor Jackson 3 is
+   *     available
    */
   public static <P, R> WorkContract<P, R> of(
-      String name, Class<P> payload, Class<R> result, ProviderSafety whenOutcomeUnknown) {
-    return of(name, PayloadCodecs.of(payload), PayloadCodecs.of(result), whenOutcomeUnknown);
+      String name, Class<P> payload, Class<R> result, ProviderSafety providerSafety) {
+    return of(name, PayloadCodecs.of(payload), PayloadCodecs.of(result), providerSafety);
   }
 
-  /** Makes a contract with codecs of the application. */
+  /**
+   * Creates a contract with custom codecs.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param payload the payload codec
+   * @param result the result codec
+   * @param providerSafety how ambiguous outcomes are handled
+   * @return a contract with version 1 and default settings
+   * @throws FenceException DUR100 if the name or a codec's format name is invalid
+   */
   public static <P, R> WorkContract<P, R> of(
-      String name,
-      PayloadCodec<P> payload,
-      PayloadCodec<R> result,
-      ProviderSafety whenOutcomeUnknown) {
-    if (!NAME.matcher(name).matches()) {
-      throw invalid(
-          "contract name of "
-              + name.length()
-              + " characters; allowed are 1 to 200 of A-Z a-z 0-9 . _ : -");
-    }
-    Objects.requireNonNull(whenOutcomeUnknown, "whenOutcomeUnknown");
+      String name, PayloadCodec<P> payload, PayloadCodec<R> result, ProviderSafety providerSafety) {
+    Identifiers.check("contract name", name);
+    Objects.requireNonNull(providerSafety, "providerSafety");
     if (payload.format().equals(PayloadCodecs.NONE)) {
-      throw invalid("a payload of Void; where there is nothing to say, take an empty String");
+      throw invalid("payload type must not be Void; use an empty String for a job without data");
     }
     return new WorkContract<>(
         name,
         1,
         checked(payload, "payload"),
         checked(result, "result"),
-        whenOutcomeUnknown,
+        providerSafety,
         new Options(RetryPolicy.during(DAY), Duration.ofHours(1), Duration.ofSeconds(30), false),
         Map.of());
   }
 
   /**
-   * Makes a request to accept Work.
+   * Creates a request to enqueue a job.
    *
-   * @param key names the effect: within a scope, one key never has two. 1 to 200 characters of
+   * @param key the idempotency key, unique per scope and contract name; 1 to 200 characters from
    *     {@code A-Z a-z 0-9 . _ : -}
+   * @param payload the job's input
+   * @return a request with default options
+   * @throws FenceException DUR100 if the key is invalid
    */
-  public WorkRequest<P, R> request(String key, P payloadOfWork) {
-    return new WorkRequest<>(this, key, payloadOfWork);
+  public WorkRequest<P, R> request(String key, P payload) {
+    return new WorkRequest<>(this, key, payload);
   }
 
-  /** Sets when failed attempts are repeated; by default for a day, 1 second to 15 minutes apart. */
+  /**
+   * Sets the retry policy. Default: retry for 1 day with a backoff of 1 second to 15 minutes.
+   *
+   * @param policy the retry policy
+   * @return a copy with this setting
+   */
   public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
     Objects.requireNonNull(policy, "policy");
     return with(new Options(policy, timeout(), leaseDuration(), notifiesOnCompletion()));
   }
 
   /**
-   * Sets the longest time of one attempt, the call of the provider included; one hour by default.
+   * Sets the maximum duration of an attempt, including the provider call. A longer lease duration
+   * is reduced to this value. Default: 1 hour.
    *
-   * @param attempt 100 ms to 30 days
+   * @param timeout 100 ms to 30 days
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkContract<P, R> timeout(Duration attempt) {
-    checkRange("timeout", attempt, Duration.ofDays(30));
-    Duration lease = leaseDuration().compareTo(attempt) > 0 ? attempt : leaseDuration();
-    return with(new Options(retryPolicy(), attempt, lease, notifiesOnCompletion()));
+  public WorkContract<P, R> timeout(Duration timeout) {
+    between("timeout", timeout, MIN_DURATION, Duration.ofDays(30));
+    Duration lease = leaseDuration().compareTo(timeout) > 0 ? timeout : leaseDuration();
+    return with(new Options(retryPolicy(), timeout, lease, notifiesOnCompletion()));
   }
 
   /**
-   * Sets how long a worker may be silent before others take its Work over; 30 seconds by default. A
-   * worker reports long before.
+   * Sets the lease duration. A worker renews the lease while the attempt runs; if it expires,
+   * another worker can recover the job. Default: 30 seconds.
    *
-   * @param silence 100 ms to one day, and no longer than the timeout
+   * @param leaseDuration 100 ms to 1 day, and not longer than the timeout
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkContract<P, R> leaseDuration(Duration silence) {
-    checkRange("lease", silence, DAY);
-    if (silence.compareTo(timeout()) > 0) {
-      throw invalid("lease " + silence + " is longer than the timeout, " + timeout());
+  public WorkContract<P, R> leaseDuration(Duration leaseDuration) {
+    between("leaseDuration", leaseDuration, MIN_DURATION, DAY);
+    if (leaseDuration.compareTo(timeout()) > 0) {
+      throw invalid(
+          "leaseDuration must not exceed the timeout of "
+              + format(timeout())
+              + ", but was "
+              + format(leaseDuration));
     }
-    return with(new Options(retryPolicy(), timeout(), silence, notifiesOnCompletion()));
+    return with(new Options(retryPolicy(), timeout(), leaseDuration, notifiesOnCompletion()));
   }
 
   /**
-   * Tells the executor when a Work has ended, however that came about: the executor of this
-   * contract must implement {@link WorkCompletionHandler}.
+   * Enables completion callbacks. The executor must implement {@link WorkCompletionHandler}.
+   * Default: disabled.
+   *
+   * @return a copy with this setting
    */
   public WorkContract<P, R> notifyOnCompletion() {
     return with(new Options(retryPolicy(), timeout(), leaseDuration(), true));
   }
 
   /**
-   * Sets the version of the payload's form; 1 by default. Raise it when old payloads need an {@link
-   * #upgrade}, and name it before them. Workers that have only the older version leave the new Work
-   * to others.
+   * Sets the payload version. Increase it for an incompatible payload change, then call {@link
+   * #upgrade} for each earlier version. Workers claim only versions that they can read. Default: 1.
    *
-   * @param number 1 or more
+   * @param version a positive number
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the version is not positive or already has an upgrade
    */
-  public WorkContract<P, R> version(int number) {
-    if (number < 1 || older.containsKey(number)) {
-      throw invalid("version " + number + "; allowed are 1 and more, and none that is upgraded");
+  public WorkContract<P, R> version(int version) {
+    if (version < 1 || upgrades.containsKey(version)) {
+      throw invalid("version must be positive and have no registered upgrade, but was " + version);
     }
-    return new WorkContract<>(name, number, payload, result, providerSafety, options, older);
+    return new WorkContract<>(name, version, payload, result, providerSafety, options, upgrades);
   }
 
   /**
-   * Lets this contract read Work that was accepted with another version: an older one, or a newer
-   * one after a deployment was taken back.
+   * Registers a conversion from another payload version. This is usually an older version, but can
+   * be a newer one after a deployment is rolled back.
    *
-   * @param upgrade makes today's payload of the old one; without side effects, since it runs at
-   *     each attempt and each {@link WorkQueue#find}
+   * @param <O> the payload type of that version
+   * @param from the version to convert from
+   * @param old the payload class of that version
+   * @param upgrade the conversion; it runs every time the payload is read and must have no side
+   *     effects
+   * @return a copy that can also read that version
+   * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
+   *     already has an upgrade
    */
   public <O> WorkContract<P, R> upgrade(int from, Class<O> old, Function<O, P> upgrade) {
     return upgrade(from, PayloadCodecs.of(old), upgrade);
   }
 
-  /** Does the same for old payloads of a codec of the application. */
+  /**
+   * Registers a conversion from another payload version that uses a custom codec.
+   *
+   * @param <O> the payload type of that version
+   * @param from the version to convert from
+   * @param old the payload codec of that version
+   * @param upgrade the conversion; it runs every time the payload is read and must have no side
+   *     effects
+   * @return a copy that can also read that version
+   * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
+   *     already has an upgrade
+   */
   public <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade) {
-    if (from < 1 || from == version || older.containsKey(from)) {
+    if (from < 1 || from == version || upgrades.containsKey(from)) {
       throw invalid(
-          "an upgrade from version "
-              + from
-              + "; allowed is one for each version from 1 except the contract's own, which is "
-              + version);
+          "from must be a positive version that this contract cannot read yet, but was " + from);
     }
-    Map<Integer, PayloadCodec<P>> all = new HashMap<>(older);
+    Map<Integer, PayloadCodec<P>> all = new HashMap<>(upgrades);
     all.put(from, PayloadCodecs.upgraded(checked(old, "payload"), upgrade));
     return new WorkContract<>(
         name, version, payload, result, providerSafety, options, Map.copyOf(all));
   }
 
+  /** {@return the contract name} */
   public String name() {
     return name;
   }
 
+  /** {@return the payload version of new jobs} */
   public int version() {
     return version;
   }
 
+  /** {@return how ambiguous outcomes are handled} */
   public ProviderSafety providerSafety() {
     return providerSafety;
   }
 
+  /** {@return the retry policy for requests that do not override it} */
   public RetryPolicy retryPolicy() {
     return options.retry;
   }
 
+  /** {@return the maximum duration of an attempt} */
   public Duration timeout() {
     return options.timeout;
   }
 
+  /** {@return how long a lease lasts without renewal} */
   public Duration leaseDuration() {
     return options.lease;
   }
 
+  /** {@return whether completion callbacks are enabled} */
   public boolean notifiesOnCompletion() {
     return options.notifyOnCompletion;
   }
 
+  /** {@return the payload codec of the current version} */
   public PayloadCodec<P> payloadCodec() {
     return payload;
   }
 
-  /** Returns the versions whose payloads can be read. */
+  /** {@return the payload versions that this contract can read} */
   public Set<Integer> versions() {
-    Set<Integer> versions = new HashSet<>(older.keySet());
+    Set<Integer> versions = new HashSet<>(upgrades.keySet());
     versions.add(version);
     return versions;
   }
 
-  /** Returns what reads payloads of a version; empty when this contract cannot. */
-  public Optional<PayloadCodec<P>> payloadCodec(int ofVersion) {
-    return ofVersion == version ? Optional.of(payload) : Optional.ofNullable(older.get(ofVersion));
+  /**
+   * {@return a codec that decodes the given version, or empty if the version is not supported}
+   *
+   * @param payloadVersion the version of a stored payload
+   */
+  public Optional<PayloadCodec<P>> payloadCodec(int payloadVersion) {
+    return payloadVersion == version
+        ? Optional.of(payload)
+        : Optional.ofNullable(upgrades.get(payloadVersion));
   }
 
+  /** {@return the result codec} */
   public PayloadCodec<R> resultCodec() {
     return result;
   }
 
-  /** Returns whether a success has a result. */
+  /** {@return whether a successful job has a result; false for {@code Void}} */
   public boolean hasResult() {
     return !result.format().equals(PayloadCodecs.NONE);
   }
 
-  /** Returns name and version, as {@code charge-card/1}. */
+  /** Returns the name and version, for example {@code charge-card/1}. */
   @Override
   public String toString() {
     return name + "/" + version;
   }
 
   private WorkContract<P, R> with(Options changed) {
-    return new WorkContract<>(name, version, payload, result, providerSafety, changed, older);
+    return new WorkContract<>(name, version, payload, result, providerSafety, changed, upgrades);
   }
 
-  private static <T> PayloadCodec<T> checked(PayloadCodec<T> codec, String what) {
+  private static <T> PayloadCodec<T> checked(PayloadCodec<T> codec, String parameter) {
     if (!FORMAT.matcher(codec.format()).matches()) {
-      throw invalid(
-          "format of the " + what + " codec; allowed are 1 to 50 characters of a-z 0-9 -");
+      throw invalid(parameter + " codec format must be 1 to 50 characters from a-z 0-9 -");
     }
     return codec;
-  }
-
-  private static void checkRange(String what, Duration value, Duration longest) {
-    if (value.compareTo(Duration.ofMillis(100)) < 0 || value.compareTo(longest) > 0) {
-      throw invalid(what + " is " + value + "; allowed are PT0.1S to " + longest);
-    }
-  }
-
-  private static FenceException invalid(String observed) {
-    return new FenceException(Problem.INVALID_REQUEST, observed);
   }
 }

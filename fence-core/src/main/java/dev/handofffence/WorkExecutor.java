@@ -1,23 +1,32 @@
 package dev.handofffence;
 
 /**
- * Runs the attempts of one contract. One object serves all attempts, from many threads.
+ * Executes the jobs of one contract. A worker calls the same instance concurrently, so
+ * implementations must be thread-safe. An executor may also implement {@link WorkReconciler} and
+ * {@link WorkCompletionHandler}.
  *
- * <p>It may also implement {@link WorkReconciler} and {@link WorkCompletionHandler}.
+ * <pre>{@code
+ * public WorkExit<String> execute(WorkContext<Charge, String> work) {
+ *   return work.handOff(tx -> orders.markCharging(tx, work.key()))
+ *       .thenSend(key -> payments.charge(key, work.payload()));
+ * }
+ * }</pre>
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public interface WorkExecutor<P, R> {
 
+  /** {@return the contract that this executor handles} */
   WorkContract<P, R> contract();
 
   /**
-   * Runs one attempt, without a transaction and without a connection.
+   * Runs one attempt. No transaction or connection is held when this method is called.
    *
-   * @return usually that of {@link Handoff#thenSend}
-   * @throws Exception any exception means that the outcome is unknown; {@link ProviderSafety}
-   *     decides what follows
+   * @param work the job and its attempt context
+   * @return the outcome, usually from {@link Handoff#thenSend}
+   * @throws Exception if the attempt fails; the outcome is ambiguous and is handled according to
+   *     the contract's {@link ProviderSafety}
    */
   WorkExit<R> execute(WorkContext<P, R> work) throws Exception;
 }

@@ -3,75 +3,137 @@ package dev.handofffence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an attempt ended. An exception instead of an exit is an unknown outcome.
+ * The outcome of an attempt (protocol section 5). If an executor throws instead of returning an
+ * exit, the outcome is ambiguous.
  *
- * <p>Codes are 1 to 200 characters of {@code A-Z a-z 0-9 . _ : -} and stay in the history: put no
- * personal data in them. Other characters become {@code _}, and what is longer is cut: an exception
- * would turn "nothing was sent" into an unknown outcome.
+ * <p>Exit codes are stored in the job history and should not contain personal data. They consist of
+ * 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}. Invalid codes are normalized rather than
+ * rejected: other characters become {@code _}, long codes are truncated, and an empty code becomes
+ * {@code unspecified}.
  *
- * @param <R> type of the result
+ * @param <R> the result type
  */
 public sealed interface WorkExit<R> {
 
   /**
-   * Returns that the effect happened.
+   * Reports that the effect occurred.
    *
-   * @param result what the provider answered; where the contract promises a result, null is an
-   *     unknown outcome
+   * @param <R> the result type
+   * @param result the provider's result; null is an ambiguous outcome unless the result type is
+   *     {@code Void}
+   * @return the exit
    */
   static <R> WorkExit<R> succeeded(@Nullable R result) {
     return new Succeeded<>(result);
   }
 
-  /** Returns that nothing was sent, and that it is worth another try. */
+  /**
+   * Reports that this attempt had no effect and that the job should be retried.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @return the exit
+   */
   static <R> NoEffect<R> retryBeforeEffect(String code) {
     return new RetryBeforeEffect<>(code);
   }
 
-  /** Returns that nothing was sent, and that nothing will be: the Work fails. */
+  /**
+   * Reports that this attempt had no effect and that the job should not be retried.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @return the exit
+   */
   static <R> NoEffect<R> failedWithoutEffect(String code) {
     return new FailedWithoutEffect<>(code);
   }
 
-  /** Returns that the effect may have happened; the provider safety decides what follows. */
+  /**
+   * Reports that the effect may have occurred. The contract's {@link ProviderSafety} determines
+   * whether the job is retried or suspended.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @return the exit
+   */
   static <R> WorkExit<R> ambiguous(String code) {
     return new Ambiguous<>(code);
   }
 
-  /** An exit without an effect. */
+  /**
+   * An exit that guarantees the attempt had no effect.
+   *
+   * @param <R> the result type
+   */
   sealed interface NoEffect<R> extends WorkExit<R> {}
 
-  /** Made by {@link #succeeded}. */
+  /**
+   * The effect occurred.
+   *
+   * @param <R> the result type
+   * @param result the provider's result, if any
+   */
   record Succeeded<R>(@Nullable R result) implements WorkExit<R> {
 
-    /** Returns a text without the result. */
+    /** Returns a description that omits the result. */
     @Override
     public String toString() {
       return "Succeeded";
     }
   }
 
-  /** Made by {@link #retryBeforeEffect}. */
+  /**
+   * A temporary failure without an effect.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   */
   record RetryBeforeEffect<R>(String code) implements NoEffect<R> {
 
+    /**
+     * Creates the exit and normalizes its code.
+     *
+     * @param code the reason to record in the job history
+     */
     public RetryBeforeEffect {
-      code = ExitCodes.sanitised(code);
+      code = ExitCodes.sanitize(code);
     }
   }
 
-  /** Made by {@link #failedWithoutEffect}. */
+  /**
+   * A permanent failure without an effect.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   */
   record FailedWithoutEffect<R>(String code) implements NoEffect<R> {
 
+    /**
+     * Creates the exit and normalizes its code.
+     *
+     * @param code the reason to record in the job history
+     */
     public FailedWithoutEffect {
-      code = ExitCodes.sanitised(code);
+      code = ExitCodes.sanitize(code);
     }
   }
 
-  /** Made by {@link #ambiguous}. */
+  /**
+   * The effect may have occurred.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   */
   record Ambiguous<R>(String code) implements WorkExit<R> {
 
+    /**
+     * Creates the exit and normalizes its code.
+     *
+     * @param code the reason to record in the job history
+     */
     public Ambiguous {
-      code = ExitCodes.sanitised(code);
+      code = ExitCodes.sanitize(code);
     }
   }
 }

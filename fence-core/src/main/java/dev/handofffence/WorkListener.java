@@ -1,64 +1,97 @@
 package dev.handofffence;
 
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Receives events for metrics, traces and tests. Called on the threads of the library, so it must
- * be quick. Its exceptions are logged and change nothing.
+ * Receives job lifecycle events for metrics, tracing and tests. Methods are called synchronously
+ * and concurrently, so they must be fast and thread-safe. Exceptions are logged and ignored.
  */
 public interface WorkListener {
 
-  /** Called before a request is written; may add headers, such as the trace. */
+  /**
+   * Called before a job is enqueued, for example to add tracing headers.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param request the original request
+   * @return the request to enqueue
+   */
   default <P, R> WorkRequest<P, R> beforeEnqueue(WorkRequest<P, R> request) {
     return request;
   }
 
-  /** Called when Work was written; the transaction may still be rolled back. */
+  /**
+   * Called after a new job is inserted. The transaction may still roll back.
+   *
+   * @param event the event details
+   */
   default void onEnqueued(Event event) {}
 
   /**
-   * Called on the executor's thread right before {@code execute}; it took as long as the Work has
-   * waited since it was due.
+   * Called on the executor's thread before {@code execute}. The event's duration is the time since
+   * the job became due.
+   *
+   * @param event the event details
    */
   default void onAttemptStarted(Event event) {}
 
   /**
-   * Called on the executor's thread when a handoff was decided. The code is {@code prepared},
-   * {@code denied}, {@code canceled}, {@code handoff_failed} or that of the refusal.
+   * Called on the executor's thread after a handoff decision. The event's code is {@code prepared},
+   * {@code denied}, {@code canceled}, {@code handoff_failed} or a DUR code.
+   *
+   * @param event the event details
    */
   default void onHandoff(Event event) {}
 
-  /** Called on the executor's thread right after {@code execute}; the code is that of the exit. */
+  /**
+   * Called on the executor's thread after {@code execute}. The event's code is the exit code.
+   *
+   * @param event the event details
+   */
   default void onAttemptFinished(Event event) {}
 
-  /** Called when the lease of a running attempt was lost. */
+  /**
+   * Called when a running attempt loses its lease.
+   *
+   * @param event the event details
+   */
   default void onLeaseLost(Event event) {}
 
-  /** Called when the report of an attempt was recorded; the state says what follows. */
+  /**
+   * Called after an attempt's outcome is stored. The event has the job's new state.
+   *
+   * @param event the event details
+   */
   default void onOutcomeRecorded(Event event) {}
 
-  /** Facts of an event; later versions may add some. */
+  /** The details of an event. Future versions may add methods. */
   interface Event {
 
+    /** {@return the contract name} */
     String contract();
 
+    /** {@return the job's scope} */
     String scope();
 
+    /** {@return the job ID} */
     UUID workId();
 
-    /** Returns the number of the attempt; 0 when none has begun. */
+    /** {@return the attempt number, or 0 before the first attempt} */
     int attempt();
 
-    /** Returns the state after the event; empty when this process does not know it. */
+    /** {@return the job's state after the event, if known} */
     Optional<WorkState> state();
 
+    /** {@return the exit or handoff code, if any} */
     Optional<String> code();
 
-    /** Returns how long the step took that the event ends. */
+    /** {@return the duration of the phase that this event completes} */
     Duration duration();
 
-    java.util.Map<String, String> headers();
+    /** {@return the job's headers} */
+    Map<String, String> headers();
   }
 }

@@ -10,132 +10,258 @@ import javax.sql.DataSource;
 import org.jooq.Configuration;
 
 /**
- * Accepts Work, finds it and cancels it. Thread-safe; starts no thread and holds no connection.
+ * Enqueues, finds and cancels jobs (protocol section 4). A queue is thread-safe, starts no threads
+ * and holds no connections between calls.
  *
- * <p>Each method does what it says or throws a {@link FenceException}.
+ * <pre>{@code
+ * WorkQueue queue = WorkQueue.of(dataSource);
+ * db.transaction(tx -> {
+ *   orders.insert(tx, order);
+ *   queue.in(tx).enqueue(CHARGE.request("order-17", charge));
+ * });
+ * }</pre>
+ *
+ * <p>A job is identified by its scope, contract name and key. Enqueueing it again with the same
+ * payload returns the existing job; a different payload is a conflict.
+ *
+ * <p>Rejected requests and an unavailable store (DUR103) cause a {@link FenceException}. Other
+ * database errors cause a {@link org.jooq.exception.DataAccessException}.
+ *
+ * <p>The documented round trip counts apply to new jobs. Duplicates add one round trip per call,
+ * and the first use of a scope or contract adds two.
  */
 public interface WorkQueue {
 
   /**
-   * Returns the queue of the store in this database.
+   * Creates a queue with default settings.
    *
-   * @throws FenceException DUR103 when it cannot be reached, DUR400 when it has no schema
+   * @param database the data source for the runtime role
+   * @return a queue for the scope {@code default}
+   * @throws FenceException DUR103 if the database is unavailable, or DUR400 if the schema is
+   *     missing
    */
   static WorkQueue of(DataSource database) {
     return builder(database).build();
   }
 
+  /**
+   * {@return a builder for a queue with custom settings}
+   *
+   * @param database the data source for the runtime role
+   */
   static Builder builder(DataSource database) {
     return new QueueBuilder(database);
   }
 
-  /** Returns this queue in a transaction of yours: what it accepts or cancels commits with it. */
+  /**
+   * Returns a view that joins a jOOQ transaction. Its changes commit or roll back with that
+   * transaction.
+   *
+   * @param transaction an open READ COMMITTED transaction
+   * @return a view that is valid until the transaction completes
+   */
   WorkQueue in(Configuration transaction);
 
-  /** Returns this queue in a transaction of yours, on plain JDBC. */
+  /**
+   * Returns a view that joins a JDBC transaction. Its changes commit or roll back with that
+   * transaction.
+   *
+   * @param transaction a READ COMMITTED connection with autocommit disabled
+   * @return a view that is valid until the transaction completes
+   */
   WorkQueue in(Connection transaction);
 
   /**
-   * Returns this queue for one tenant: keys are unique within it, and it can be disabled alone.
-   * Without it the scope is {@code default}.
+   * Returns a view for a scope, usually a tenant. Each scope has its own keys and can be disabled
+   * independently. The default scope is {@code default}.
    *
-   * @param scope 1 to 200 characters of {@code A-Z a-z 0-9 . _ : -}
+   * @param scope 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @return a view for that scope
+   * @throws FenceException DUR100 if the scope name is invalid
    */
   WorkQueue scope(String scope);
 
   /**
-   * Accepts Work in the transaction of {@link #in}, or in the one that the framework has open on
-   * this thread.
+   * Enqueues a job in the current transaction, in one round trip. The current transaction is the
+   * one passed to {@link #in}, or else {@link TransactionRunner#current}. It remains usable if the
+   * request is rejected.
    *
-   * @throws FenceException DUR101 where there is no transaction, DUR102 when the key was used for
-   *     something else, DUR107 when the scope is disabled; the transaction stays usable
+   * @param request the job to enqueue
+   * @return the new or existing job
+   * @throws FenceException DUR100 if the payload is too large or cannot be encoded, DUR101 if there
+   *     is no suitable transaction, DUR102 if the job exists with a different payload, DUR107 if
+   *     the scope is disabled, DUR108 if the epoch has changed, or DUR123 if the deadline has
+   *     passed
    */
   EnqueueResult enqueue(WorkRequest<?, ?> request);
 
   /**
-   * Accepts all of them or none, in the same way.
+   * Enqueues jobs atomically in the current transaction, in three round trips regardless of their
+   * number. If any request is rejected, none is enqueued.
    *
-   * @param requests up to 1,000
+   * @param requests up to 1,000 requests
+   * @return the results in request order
+   * @throws FenceException DUR100 if there are too many requests, or the first rejection as
+   *     described for {@link #enqueue}
    */
   List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests);
 
   /**
-   * Accepts Work that belongs to no change of the application, in a transaction of its own.
+   * Enqueues a job in a new transaction and commits, in one round trip. Concurrent calls may share
+   * a transaction but succeed or fail independently. After DUR103 the job may have been committed;
+   * it is safe to repeat the call.
    *
-   * @throws FenceException DUR101 inside a transaction: its rollback would leave the Work behind
+   * @param request the job to enqueue
+   * @return the new or existing job
+   * @throws FenceException DUR101 if called inside a transaction, or a rejection as described for
+   *     {@link #enqueue}
    */
   EnqueueResult enqueueAndCommit(WorkRequest<?, ?> request);
 
-  /** Accepts all of them or none, in the same way. */
+  /**
+   * Enqueues jobs atomically in a new transaction and commits, in two round trips regardless of
+   * their number. If any request is rejected, none is enqueued.
+   *
+   * @param requests up to 1,000 requests
+   * @return the results in request order
+   * @throws FenceException DUR100 if there are too many requests, DUR101 if called inside a
+   *     transaction, or the first rejection as described for {@link #enqueue}
+   */
   List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests);
 
   /**
-   * Finds a Work by its key, in the transaction if there is one.
+   * Finds a job in this scope, using the current transaction if there is one.
    *
-   * @return empty when there is none, it belongs to another contract, or its payload was removed
-   * @throws FenceException DUR109 when this version of the contract cannot read it
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param contract the job's contract
+   * @param key the job's key
+   * @return the job, or empty if it does not exist or retention has removed its payload
+   * @throws FenceException DUR109 if the contract cannot decode the job
    */
   <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key);
 
   /**
-   * Cancels a Work, in the transaction if there is one. If its effect may have begun, its provider
-   * safety decides how it ends.
+   * Cancels a job in this scope, using the current transaction if there is one. A finished job is
+   * left unchanged. If the effect may already have started, the final state depends on the
+   * attempt's outcome and the {@link ProviderSafety}.
    *
-   * @return the Work after the cancellation, as {@link #find}
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param contract the job's contract
+   * @param key the job's key
+   * @return the job after the request, or empty if it was not found
+   * @throws FenceException DUR109 if the contract cannot decode the job
    */
   <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key);
 
-  /** Collects the settings of a queue. Not thread-safe. */
+  /**
+   * Returns the underlying queue, from which workers read their settings. A decorator must return
+   * {@code delegate.unwrap()}.
+   *
+   * @return the queue created by the library
+   */
+  WorkQueue unwrap();
+
+  /** Configures a {@link WorkQueue}. Not thread-safe. */
   interface Builder {
 
-    /** Sets how handoffs and notices begin transactions; on the data source by default. */
+    /**
+     * Sets the transaction manager for handoffs and completion callbacks. Default: JDBC
+     * transactions on the queue's data source.
+     *
+     * @param transactions the application's transaction runner
+     * @return this builder
+     */
     Builder transactions(TransactionRunner transactions);
 
     /**
-     * Sets {@code lock_timeout} for each transaction that {@link Handoff#thenSend} begins (protocol
-     * section 6). The default is the session's value, or 10 s if that is 0. If it expires, nothing
-     * is sent and the retry policy applies. Does not affect {@link HandoffFence#execute}.
+     * Sets {@code lock_timeout} for transactions started by {@link Handoff#thenSend} (protocol
+     * section 6). Default: the session's value, or 10 seconds if that is 0. If the timeout expires,
+     * the provider is not called and the retry policy applies. Does not affect {@link
+     * HandoffFence#execute}.
      *
-     * @param timeout 1 ms to 1 day, and below the handoff statement timeout (30 s unless set);
-     *     otherwise {@link #build} throws DUR100
+     * @param timeout 1 ms to 1 day, and less than the handoff statement timeout (30 seconds unless
+     *     set); validated by {@link #build}
+     * @return this builder
      */
     Builder handoffLockTimeout(Duration timeout);
 
     /**
-     * Sets {@code statement_timeout} for each transaction that {@link Handoff#thenSend} begins
-     * (protocol section 6). The default is the session's value, or 30 s if that is 0. If it
-     * expires, nothing is sent and the retry policy applies. Does not affect {@link
+     * Sets {@code statement_timeout} for transactions started by {@link Handoff#thenSend} (protocol
+     * section 6). Default: the session's value, or 30 seconds if that is 0. If the timeout expires,
+     * the provider is not called and the retry policy applies. Does not affect {@link
      * HandoffFence#execute}.
      *
-     * @param timeout 1 ms to 1 day; otherwise {@link #build} throws DUR100
+     * @param timeout 1 ms to 1 day; validated by {@link #build}
+     * @return this builder
      */
     Builder handoffStatementTimeout(Duration timeout);
 
     /**
-     * Sets {@code idle_in_transaction_session_timeout} for each transaction that {@link
-     * Handoff#thenSend} begins (protocol section 6). The default is the session's value, or 60 s if
-     * that is 0. If it expires, nothing is sent and the retry policy applies. Does not affect
-     * {@link HandoffFence#execute}.
+     * Sets {@code idle_in_transaction_session_timeout} for transactions started by {@link
+     * Handoff#thenSend} (protocol section 6). Default: the session's value, or 60 seconds if that
+     * is 0. If the timeout expires, the provider is not called and the retry policy applies. Does
+     * not affect {@link HandoffFence#execute}.
      *
-     * @param timeout 1 ms to 1 day; otherwise {@link #build} throws DUR100
+     * @param timeout 1 ms to 1 day; validated by {@link #build}
+     * @return this builder
      */
     Builder handoffIdleTimeout(Duration timeout);
 
-    /** Pins the store; by default the one of the database. */
+    /**
+     * Sets the expected store ID. Operations on any other store fail with DUR115. Default: the ID
+     * read by {@link #build}.
+     *
+     * @param storeId the expected ID
+     * @return this builder
+     */
     Builder storeId(UUID storeId);
 
-    /** Pins the epoch; by default the one that is active now. */
+    /**
+     * Sets the expected epoch. Operations in any other epoch fail with DUR108. Default: the active
+     * epoch read by {@link #build}.
+     *
+     * @param epoch the expected epoch
+     * @return this builder
+     */
     Builder epoch(UUID epoch);
 
     /**
-     * Adds another way to the same database that transactions of the application take, such as a
-     * pooler.
+     * Allows handoff transactions to reach the same database through an additional endpoint, such
+     * as a connection pooler.
+     *
+     * @param jdbcUrl the endpoint's PostgreSQL JDBC URL
+     * @return this builder
+     * @throws FenceException DUR100 if the URL is invalid
      */
     Builder allowEndpoint(String jdbcUrl);
 
-    /** Adds a listener for metrics, traces or tests. */
+    /**
+     * Adds a listener. Listeners are called in registration order.
+     *
+     * @param listener the listener to add
+     * @return this builder
+     */
     Builder listener(WorkListener listener);
 
+    /**
+     * Sets the maximum encoded size of a payload or result. A larger payload is rejected with
+     * DUR100, and a larger result makes the outcome ambiguous. Default: 1 MiB.
+     *
+     * @param maxPayloadBytes 1 to 67,108,864 (64 MiB)
+     * @return this builder
+     * @throws FenceException DUR100 if the value is out of range
+     */
+    Builder maxPayloadBytes(int maxPayloadBytes);
+
+    /**
+     * Creates the queue. Queries the database unless both the store ID and the epoch are set.
+     *
+     * @return a queue for the scope {@code default}
+     * @throws FenceException DUR100 if a timeout is invalid, DUR103 if the database is unavailable,
+     *     or DUR400 if the schema is missing
+     */
     WorkQueue build();
   }
 }

@@ -1,19 +1,24 @@
 package dev.handofffence;
 
 /**
- * Asks the provider about an unknown effect, and causes none. Called for suspended Work, again and
- * again with growing pauses, until it knows; also by two workers at a time.
+ * Resolves an ambiguous outcome by querying the provider (protocol section 7). Implement it on the
+ * executor.
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known. It
+ * must not cause the effect, and may be called concurrently for the same job.
+ *
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public interface WorkReconciler<P, R> {
 
   /**
-   * Asks by the provider key, which all attempts have used.
+   * Determines whether the effect occurred, usually by looking up {@link Work#providerKey}.
    *
-   * @param cancellation fires when the worker stops, or the answer has taken as long as a lease
-   * @throws Exception anything that made it impossible to ask: it is asked again later
+   * @param work the suspended job
+   * @param cancellation canceled when the worker stops or the call exceeds the lease duration
+   * @return the finding, or {@link Evidence#unknown} to try again later
+   * @throws Exception if the query fails; it is retried later
    */
   Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception;
 }

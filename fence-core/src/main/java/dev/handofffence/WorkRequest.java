@@ -1,5 +1,8 @@
 package dev.handofffence;
 
+import static dev.handofffence.internal.validation.Arguments.between;
+import static dev.handofffence.internal.validation.Arguments.invalid;
+
 import dev.handofffence.internal.store.Identifiers;
 import java.time.Duration;
 import java.time.Instant;
@@ -9,23 +12,27 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A request to accept Work, made by {@link WorkContract#request}. Immutable.
+ * A job to enqueue, created by {@link WorkContract#request}. Immutable.
  *
- * <p>Two requests ask for the same when contract name, key and payload are the same, whatever the
- * other values say.
+ * <pre>{@code
+ * queue.enqueueAndCommit(REMINDER.request("order-17", reminder).delay(Duration.ofDays(3)));
+ * }</pre>
  *
- * @param <P> type of the payload
- * @param <R> type of the result
+ * <p>A request is a duplicate if its scope, contract name, key and payload match an existing job.
+ * The options of a duplicate are ignored (protocol section 4).
+ *
+ * @param <P> the payload type
+ * @param <R> the result type
  */
 public final class WorkRequest<P, R> {
 
-  /** Priority of a request that sets none. */
+  /** The default priority. */
   public static final int DEFAULT_PRIORITY = 5;
 
-  private static final Duration LONGEST_DELAY = Duration.ofDays(366);
-  private static final Instant END_OF_DEADLINES = Instant.parse("+10000-01-01T00:00:00Z");
-  private static final int MOST_HEADERS = 20;
-  private static final int LONGEST_HEADER = 1_000;
+  private static final Duration MAX_DELAY = Duration.ofDays(366);
+  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+  private static final int MAX_HEADERS = 20;
+  private static final int MAX_HEADER_LENGTH = 1_000;
 
   private final WorkContract<P, R> contract;
   private final String key;
@@ -55,92 +62,121 @@ public final class WorkRequest<P, R> {
   }
 
   /**
-   * Lets the first attempt wait.
+   * Delays the first attempt, measured from the enqueue time by the database clock. Default: no
+   * delay.
    *
-   * @param wait up to 366 days
+   * @param delay 0 to 366 days
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range or the retry policy is a {@link
+   *     RetryPolicy#schedule}
    */
-  public WorkRequest<P, R> delay(Duration wait) {
-    if (wait.isNegative() || wait.compareTo(LONGEST_DELAY) > 0) {
-      throw invalid("delay is " + wait + "; allowed are PT0S to PT8784H");
-    }
-    return with(new Options(wait, deadline(), priority(), retryPolicy(), headers()));
-  }
-
-  /** Lets no attempt have its effect at this moment or later. */
-  public WorkRequest<P, R> deadline(Instant moment) {
-    if (moment.isBefore(Instant.EPOCH) || !moment.isBefore(END_OF_DEADLINES)) {
-      throw invalid("deadline is " + moment + "; allowed are the years 1970 to 9999");
-    }
-    return with(new Options(delay(), Optional.of(moment), priority(), retryPolicy(), headers()));
+  public WorkRequest<P, R> delay(Duration delay) {
+    between("delay", delay, Duration.ZERO, MAX_DELAY);
+    return with(new Options(delay, deadline(), priority(), retryPolicy(), headers()));
   }
 
   /**
-   * Lets Work with a higher number go first within its scope and contract.
+   * Sets the deadline. Handoffs are refused from this instant on, by the database clock. Default:
+   * none.
    *
-   * @param number 0 to 9; 5 by default
+   * @param deadline an instant in the years 1970 to 9999; truncated to microseconds
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkRequest<P, R> priority(int number) {
-    if (number < 0 || number > 9) {
-      throw invalid("priority is " + number + "; allowed are 0 to 9");
+  public WorkRequest<P, R> deadline(Instant deadline) {
+    if (deadline.isBefore(Instant.EPOCH) || !deadline.isBefore(YEAR_10000)) {
+      throw invalid("deadline must be in the years 1970 to 9999, but was " + deadline);
     }
-    return with(new Options(delay(), deadline(), number, retryPolicy(), headers()));
+    return with(new Options(delay(), Optional.of(deadline), priority(), retryPolicy(), headers()));
   }
 
-  /** Takes the place of the contract's retry policy. */
+  /**
+   * Sets the priority. Within a scope and contract, jobs with a higher priority are claimed first.
+   * Default: 5.
+   *
+   * @param priority 0 to 9
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public WorkRequest<P, R> priority(int priority) {
+    between("priority", priority, 0, 9);
+    return with(new Options(delay(), deadline(), priority, retryPolicy(), headers()));
+  }
+
+  /**
+   * Overrides the contract's retry policy for this job.
+   *
+   * @param policy the retry policy
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the policy is a {@link RetryPolicy#schedule} and this request
+   *     has a delay
+   */
   public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
     return with(new Options(delay(), deadline(), priority(), Optional.of(policy), headers()));
   }
 
   /**
-   * Keeps a text beside the payload, for example the trace that the request belongs to.
+   * Adds or replaces a header. Headers carry metadata such as a trace context. A request can have
+   * up to 20.
    *
-   * @param name 1 to 200 characters of {@code A-Z a-z 0-9 . _ : -}
-   * @param value up to 1,000 characters
+   * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param value up to 1,000 characters, excluding NUL
+   * @return a copy with this header
+   * @throws FenceException DUR100 if the name or value is invalid, or there are too many headers
    */
   public WorkRequest<P, R> header(String name, String value) {
     Identifiers.check("header name", name);
     Map<String, String> all = new LinkedHashMap<>(headers());
     all.put(name, value);
-    if (value.length() > LONGEST_HEADER || all.size() > MOST_HEADERS) {
-      throw invalid("headers; allowed are 20, each of up to 1,000 characters");
+    between("header value length", value.length(), 0, MAX_HEADER_LENGTH);
+    between("header count", all.size(), 0, MAX_HEADERS);
+    if (value.indexOf(0) >= 0) {
+      throw invalid("header value must not contain the NUL character");
     }
     return with(new Options(delay(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
   }
 
+  /** {@return the job's contract} */
   public WorkContract<P, R> contract() {
     return contract;
   }
 
+  /** {@return the idempotency key} */
   public String key() {
     return key;
   }
 
+  /** {@return the job's input} */
   public P payload() {
     return payload;
   }
 
+  /** {@return the delay before the first attempt} */
   public Duration delay() {
     return options.delay;
   }
 
+  /** {@return the deadline, if set} */
   public Optional<Instant> deadline() {
     return options.deadline;
   }
 
+  /** {@return the priority, from 0 (lowest) to 9 (highest)} */
   public int priority() {
     return options.priority;
   }
 
-  /** Returns the retry policy of this request alone; empty when the contract's holds. */
+  /** {@return this request's retry policy, or empty if the contract's policy applies} */
   public Optional<RetryPolicy> retryPolicy() {
     return options.retry;
   }
 
+  /** {@return the headers as an unmodifiable map} */
   public Map<String, String> headers() {
     return options.headers;
   }
 
-  /** Returns a text without keys and payload: they may name a customer. */
+  /** Returns a description that omits the key and payload, which may contain personal data. */
   @Override
   public String toString() {
     return "WorkRequest[contract=" + contract + "]";
@@ -149,12 +185,9 @@ public final class WorkRequest<P, R> {
   private WorkRequest<P, R> with(Options changed) {
     if (!changed.delay.isZero()
         && !changed.retry.orElse(contract.retryPolicy()).offsets().isEmpty()) {
-      throw invalid("a delay together with an attempt plan, which says when attempts are due");
+      throw invalid(
+          "delay cannot be combined with RetryPolicy.schedule(), which sets all due times");
     }
     return new WorkRequest<>(contract, key, payload, changed);
-  }
-
-  private static FenceException invalid(String observed) {
-    return new FenceException(Problem.INVALID_REQUEST, observed);
   }
 }

@@ -1,21 +1,26 @@
 package dev.handofffence;
 
-/** Where a Work stands (protocol section 2). */
+/** The state of a job (protocol section 2). */
 public enum WorkState {
-  /** Accepted, or waiting for a retry. */
+  /** Waiting for the first attempt or a retry. */
   READY,
-  /** A worker has it, with a permit for one effect. */
+  /** Claimed by a worker, which holds a lease and a permit for one effect. */
   LEASED,
-  /** It waits for a decision; the reason says whose. */
+  /** Waiting for a reconciler or an operator. */
   SUSPENDED,
-  /** The effect happened. */
+  /** The effect occurred. */
   SUCCEEDED,
-  /** It ended without any effect. */
+  /** Failed without an effect. */
   FAILED,
-  /** It was canceled without any effect. */
+  /** Canceled without an effect. */
   CANCELED;
 
-  /** {@return whether no transition leaves this state} */
+  /**
+   * Returns whether the job has finished. Workers do not run a finished job again, but an operator
+   * can retry a failed job, which makes it {@code READY}.
+   *
+   * @return true for {@code SUCCEEDED}, {@code FAILED} and {@code CANCELED}
+   */
   public boolean isTerminal() {
     return this == SUCCEEDED || this == FAILED || this == CANCELED;
   }

@@ -114,7 +114,7 @@ class RepeatedCommandTest {
   void conflict_warnsThatNewKeysMeanANewEffect() {
     assertThat(fixture.acceptance().enqueue(request("c1", "k1", "other")))
         .isEqualTo(OperationResult.failure(Problem.IDEMPOTENCY_CONFLICT));
-    assertThat(Problem.IDEMPOTENCY_CONFLICT.fix()).contains("New keys are a new command", "effect");
+    assertThat(Problem.IDEMPOTENCY_CONFLICT.fix()).contains("new key", "additional effect");
   }
 
   private Enqueued accept(Request request) {

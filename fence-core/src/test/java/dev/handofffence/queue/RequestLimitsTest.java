@@ -130,36 +130,41 @@ class RequestLimitsTest {
 
     assertInvalid(
         () -> WorkContract.of("n", named, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT),
-        "format of the payload codec");
+        "payload codec format");
   }
 
   @Test
   void numbersAndTimesOutOfRange_areRefused() {
     var request = SEND.request("k1", "x");
 
-    assertInvalid(() -> request.priority(10), "priority is 10");
-    assertInvalid(() -> request.priority(-1), "priority is -1");
-    assertInvalid(() -> request.delay(Duration.ofNanos(-1)), "delay is");
-    assertInvalid(() -> request.delay(Duration.ofDays(367)), "delay is");
-    assertInvalid(() -> request.deadline(Instant.MAX), "deadline is");
-    assertInvalid(() -> request.deadline(Instant.MIN), "deadline is");
+    assertInvalid(() -> request.priority(10), "priority must be between 0 and 9, but was 10");
+    assertInvalid(() -> request.priority(-1), "priority must be between 0 and 9, but was -1");
+    assertInvalid(() -> request.delay(Duration.ofNanos(-1)), "delay must be");
+    assertInvalid(
+        () -> request.delay(Duration.ofDays(367)),
+        "DUR100 delay must be between 0 and 366 days, but was 367 days");
+    assertInvalid(() -> request.deadline(Instant.MAX), "deadline must be");
+    assertInvalid(() -> request.deadline(Instant.MIN), "deadline must be");
     assertInvalid(
         () -> request.delay(Duration.ofSeconds(1)).retryPolicy(plan(Duration.ZERO)),
-        "a delay together with an attempt plan");
-    assertInvalid(() -> request.header("h", "x".repeat(1_001)), "headers; allowed are 20");
-    assertInvalid(() -> RetryPolicy.maxAttempts(0), "attempts is 0");
+        "delay cannot be combined");
+    assertInvalid(() -> request.header("h", "x".repeat(1_001)), "header value length");
+    assertInvalid(() -> request.header("h", "a\0"), "NUL");
+    assertInvalid(
+        () -> RetryPolicy.maxAttempts(0), "maxAttempts must be between 1 and 1,000,000, but was 0");
   }
 
   @Test
   void attemptPlansOfAnotherForm_areRefused() {
-    assertInvalid(() -> plan(), "0 times");
+    assertInvalid(() -> plan(), "offsets size");
     assertInvalid(() -> plan(Duration.ofMillis(1)), "must be zero");
-    assertInvalid(() -> plan(Duration.ZERO, Duration.ZERO), "not after the one before");
+    assertInvalid(() -> plan(Duration.ZERO, Duration.ZERO), "greater than the previous offset");
     assertInvalid(() -> plan(Duration.ZERO, Duration.ofNanos(1)), "microseconds");
-    assertInvalid(() -> plan(Duration.ZERO, Duration.ofDays(4000)), "allowed are up to PT87840H");
+    assertInvalid(
+        () -> plan(Duration.ZERO, Duration.ofDays(4000)), "3,660 days, but was 4,000 days");
     assertInvalid(
         () -> plan(Duration.ZERO, Duration.ofDays(1)).maxAge(Duration.ofDays(1)),
-        "not after the last time");
+        "greater than the last offset");
   }
 
   private Enqueuer acceptance(int maxPayloadBytes) {

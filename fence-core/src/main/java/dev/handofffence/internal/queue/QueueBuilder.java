@@ -12,6 +12,7 @@ import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,6 +31,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   private final DataSource database;
   private final Set<Endpoint> endpoints = new HashSet<>();
   private TransactionRunner transactions;
+  private int maxPayloadBytes = 1 << 20;
   private final List<WorkListener> listeners = new ArrayList<>();
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
@@ -97,6 +99,12 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   @Override
+  public QueueBuilder maxPayloadBytes(int maxPayloadBytes) {
+    this.maxPayloadBytes = Arguments.between("maxPayloadBytes", maxPayloadBytes, 1, 64 << 20);
+    return this;
+  }
+
+  @Override
   public StoreQueue build() {
     return new StoreQueue(core(), DEFAULT_SCOPE);
   }
@@ -113,7 +121,8 @@ public final class QueueBuilder implements WorkQueue.Builder {
         transactions,
         FenceSettings.of(database, endpoints).withTimeouts(timeouts),
         new Listeners(listeners),
-        new Enqueuer(store, database, EnqueueLimits.standard(), true),
+        maxPayloadBytes,
+        new Enqueuer(store, database, new EnqueueLimits(maxPayloadBytes), true),
         new Cancellation(store, database));
   }
 }

@@ -13,5 +13,6 @@ public record QueueContext(
     TransactionRunner transactions,
     FenceSettings fences,
     Listeners listener,
+    int maxPayloadBytes,
     Enqueuer acceptance,
     Cancellation cancellation) {}

@@ -46,6 +46,11 @@ public final class StoreQueue implements WorkQueue {
     this.transaction = transaction;
   }
 
+  @Override
+  public WorkQueue unwrap() {
+    return this;
+  }
+
   public QueueContext context() {
     return context;
   }

@@ -16,7 +16,6 @@ import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
@@ -50,7 +49,7 @@ final class Invoker {
             new StoreTransactionOutcomes(options.runtimeDataSource(), options.store()));
     this.transactions = options.queue().transactions();
     this.events = events;
-    this.maxResultBytes = EnqueueLimits.standard().maxPayloadBytes();
+    this.maxResultBytes = options.queue().maxPayloadBytes();
   }
 
   /** Runs the attempt's executor and says how it ended. Throws nothing. */

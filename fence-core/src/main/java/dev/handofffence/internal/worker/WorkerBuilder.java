@@ -42,8 +42,8 @@ public final class WorkerBuilder implements Worker.Builder {
   private @Nullable SingleRun singleRun;
 
   public WorkerBuilder(WorkQueue queue) {
-    if (!(queue instanceof StoreQueue ours)) {
-      throw Arguments.invalid("a queue that WorkQueue.of did not make");
+    if (!(queue.unwrap() instanceof StoreQueue ours)) {
+      throw Arguments.invalid("queue.unwrap() must return a queue created by WorkQueue.builder()");
     }
     this.core = ours.context();
     this.dispatcher = core.database();

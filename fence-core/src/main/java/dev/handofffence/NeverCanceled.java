@@ -1,7 +1,7 @@
 package dev.handofffence;
 
-/** The token that is never cancelled. */
-enum NeverCancelled implements CancellationToken {
+/** The token returned by {@link CancellationToken#none()}. */
+enum NeverCanceled implements CancellationToken {
   INSTANCE;
 
   @Override
