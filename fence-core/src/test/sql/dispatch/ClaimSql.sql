@@ -15,29 +15,29 @@ with
       )
     from durable.contract
     where (
-      (durable.dispatch.ctid = any (array (select r.at
+      (durable.dispatch.ctid = any (array (select r.row_id
       from
         unnest(cast(
-          :contracts
+          :part_contract_key
           as bigint[]
         ), cast(
-          :lane_scopes
+          :part_scope_key
           as bigint[]
         ), cast(
-          :ranks
+          :part_rank
           as smallint[]
         ), cast(
-          :reached
+          :part_start
           as double precision[]
-        )) with ordinality as lane (
-          contracts,
-          lane_scopes,
-          ranks,
-          reached,
-          number
+        )) with ordinality as part (
+          contract_key,
+          scope_key,
+          rank,
+          start,
+          ordinality
         ),
         lateral (
-          select r.ctid as at
+          select r.ctid as row_id
           from durable.dispatch as r
           where (
             r.state = cast('ready' as durable.dispatch_state)
@@ -53,18 +53,18 @@ with
                 and durable.store.min_writer_version <= durable.store.schema_version
               )
             )
-            and r.contract_key = lane.contracts
-            and r.scope_key = lane.lane_scopes
-            and r.rank = lane.ranks
-            and r.due_at >= pg_catalog.to_timestamp(lane.reached)
+            and r.contract_key = part.contract_key
+            and r.scope_key = part.scope_key
+            and r.rank = part.rank
+            and r.due_at >= pg_catalog.to_timestamp(part.start)
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
           )
           order by r.due_at
-          fetch next :most_of_a_lane rows only
+          fetch next :partition_limit rows only
           for update skip locked
         ) as r
-      fetch next :places rows only)))
+      fetch next :limit rows only)))
       and durable.contract.contract_key = durable.dispatch.contract_key
       and ((least(durable.dispatch.deadline_at, durable.dispatch.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
     )
@@ -109,19 +109,19 @@ select
   leased.attempt,
   leased.contract_key,
   leased.rank,
-  pg_catalog.date_part('epoch', leased.due_at),
+  pg_catalog.date_part('epoch', leased.due_at) as due_seconds,
   pg_catalog.date_part(
     'epoch',
     (leased.lease_expires_at - leased.leased_at)
-  ),
-  accepted.payload,
-  accepted.fingerprint,
-  accepted.idempotency_key,
-  accepted.headers,
+  ) as lease_seconds,
+  job.payload,
+  job.fingerprint,
+  job.idempotency_key,
+  job.headers,
   pg_catalog.date_part(
     'epoch',
     (leased.leased_at - leased.due_at)
-  )
+  ) as wait_seconds
 from
   leased,
   lateral (
@@ -132,14 +132,14 @@ from
       and durable.work.work_id = leased.work_id
     )
     offset 0 rows
-  ) as accepted;
+  ) as job;
 
--- ClaimSql.NAMES
+-- ClaimSql.SCOPE_IDS
 select durable.scope.scope_key, durable.scope.scope_id
 from durable.scope
 where durable.scope.scope_key = any (
   cast(
-    :unnamed
+    :uncached_scopes
     as bigint[]
   )
 );

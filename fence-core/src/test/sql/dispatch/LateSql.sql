@@ -1,21 +1,21 @@
--- LateSql.KEEP
+-- LateSql.QUARANTINE
 with
-  own as materialized (
+  own_permit as materialized (
     select
       durable.permit.lease_generation,
       (
         (
-          cast(durable.permit.state as varchar) = :told
+          cast(durable.permit.state as varchar) = :permit_state
           and coalesce(durable.permit.code, '') = :code
         )
         or (
-          :told = 'applied'
+          :permit_state = 'applied'
           and coalesce(durable.permit.code, '') = 'succeeded_after_deadline'
         )
-      ) as is_repeated,
+      ) as is_duplicate,
       (
         durable.permit.state = cast('unresolved' as durable.permit_state)
-        and :told = 'no_effect'
+        and :permit_state = 'no_effect'
       ) as is_cleared
     from durable.permit
     where (
@@ -43,12 +43,12 @@ with
       state = cast('no_effect' as durable.permit_state),
       settled_at = pg_catalog.clock_timestamp(),
       code = :code
-    from own
+    from own_permit
     where (
       durable.permit.scope_key = :scope_key
       and durable.permit.work_id = cast(:work_id as uuid)
-      and durable.permit.lease_generation = own.lease_generation
-      and own.is_cleared
+      and durable.permit.lease_generation = own_permit.lease_generation
+      and own_permit.is_cleared
       and durable.permit.state = cast('unresolved' as durable.permit_state)
     )
     returning durable.permit.work_id
@@ -63,19 +63,19 @@ with
     )
     select
       :scope_key,
-      own.lease_generation,
+      own_permit.lease_generation,
       cast(:work_id as uuid),
       'quarantined',
       case
         when :code = '' then 'succeeded'
         else :code
       end
-    from own
-    where not (own.is_repeated)
+    from own_permit
+    where not (own_permit.is_duplicate)
     returning durable.work_event.work_id
   )
 select
-  own.is_repeated,
+  own_permit.is_duplicate,
   coalesce(
     (
       select cast(durable.dispatch.state as varchar)
@@ -94,5 +94,5 @@ select
       )
     ),
     'succeeded'
-  )
-from own;
+  ) as state
+from own_permit;

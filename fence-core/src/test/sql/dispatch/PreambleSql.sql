@@ -12,7 +12,7 @@ select
   pg_catalog.set_config('jit', 'off', true),
   pg_catalog.set_config('synchronous_commit', 'on', true);
 
--- PreambleSql.ENTER_PATIENTLY
+-- PreambleSql.ENTER_BLOCKING
 select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
   pg_catalog.set_config('durable.scopes', :scopes, true),

@@ -1,29 +1,29 @@
 -- RenewSql.READ
 select
-  given.number,
+  claim.ordinality,
   pg_catalog.date_part(
     'epoch',
     (r.lease_expires_at - pg_catalog.clock_timestamp())
-  ),
-  (r.cancel_requested_at is not null)
+  ) as remaining_seconds,
+  (r.cancel_requested_at is not null) as cancel_requested
 from
   unnest(cast(
-    :scope_keys
+    :claim_scope_key
     as bigint[]
   ), cast(
-    :work_ids
+    :claim_work_id
     as uuid[]
   ), cast(
-    :generations
+    :claim_generation
     as int[]
-  )) with ordinality as given (scope_keys, work_ids, generations, number),
+  )) with ordinality as claim (scope_key, work_id, generation, ordinality),
   lateral (
     select r.lease_expires_at, r.cancel_requested_at
     from durable.dispatch as r
     where (
-      r.scope_key = given.scope_keys
-      and r.work_id = given.work_ids
-      and r.lease_generation = given.generations
+      r.scope_key = claim.scope_key
+      and r.work_id = claim.work_id
+      and r.lease_generation = claim.generation
       and r.epoch_no = (
         select durable.store.epoch_no
         from durable.store
@@ -58,22 +58,22 @@ from
     select r.scope_key, r.work_id
     from
       unnest(cast(
-        :scope_keys
+        :claim_scope_key
         as bigint[]
       ), cast(
-        :work_ids
+        :claim_work_id
         as uuid[]
       ), cast(
-        :generations
+        :claim_generation
         as int[]
-      )) with ordinality as given (scope_keys, work_ids, generations, number),
+      )) with ordinality as claim (scope_key, work_id, generation, ordinality),
       lateral (
         select r.scope_key, r.work_id
         from durable.dispatch as r
         where (
-          r.scope_key = given.scope_keys
-          and r.work_id = given.work_ids
-          and r.lease_generation = given.generations
+          r.scope_key = claim.scope_key
+          and r.work_id = claim.work_id
+          and r.lease_generation = claim.generation
           and r.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -99,10 +99,10 @@ from
         )
         for no key update skip locked
       ) as r
-  ) as held,
+  ) as locked,
   durable.contract
 where (
-  (durable.dispatch.scope_key = any (array [held.scope_key]))
-  and durable.dispatch.work_id = held.work_id
+  (durable.dispatch.scope_key = any (array [locked.scope_key]))
+  and durable.dispatch.work_id = locked.work_id
   and durable.contract.contract_key = durable.dispatch.contract_key
 );

@@ -1,35 +1,35 @@
 -- SettleSql.OVERDUE
 with
-  works as materialized (
+  batch as materialized (
     select
-      given.*,
+      batch.*,
       w.enqueued_at
     from
       (
-        select *
+        select batch.scope_key, batch.work_id, batch.generation, batch.ordinality
         from unnest(cast(
-          :scope_keys
+          :batch_scope_key
           as bigint[]
         ), cast(
-          :work_ids
+          :batch_work_id
           as uuid[]
         ), cast(
-          :generations
+          :batch_generation
           as int[]
-        )) with ordinality as given (scope_keys, work_ids, generations, number)
-        order by given.scope_keys, given.work_ids
-      ) as given,
+        )) with ordinality as batch (scope_key, work_id, generation, ordinality)
+        order by batch.scope_key, batch.work_id
+      ) as batch,
       lateral (
         select w.enqueued_at
         from durable.work as w
         where (
-          w.scope_key = given.scope_keys
-          and w.work_id = given.work_ids
+          w.scope_key = batch.scope_key
+          and w.work_id = batch.work_id
         )
         for no key update skip locked
       ) as w
   ),
-  held as materialized (
+  locked as materialized (
     select
       r.scope_key,
       r.work_id,
@@ -55,12 +55,12 @@ with
         else 'max_age_passed'
       end as code,
       cast(null as bytea) as result,
-      works.number,
-      works.enqueued_at,
+      batch.ordinality,
+      batch.enqueued_at,
       pg_catalog.clock_timestamp() as now,
       false as disabled
     from
-      works,
+      batch,
       lateral (
         select
           r.scope_key,
@@ -79,9 +79,9 @@ with
           r.ambiguous
         from durable.dispatch as r
         where (
-          r.scope_key = works.scope_keys
-          and r.work_id = works.work_ids
-          and r.lease_generation = works.generations
+          r.scope_key = batch.scope_key
+          and r.work_id = batch.work_id
+          and r.lease_generation = batch.generation
           and r.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -109,44 +109,43 @@ with
       ) as r
     where (
       select count(*)
-      from works
+      from batch
     ) > 0
   ),
   facts as materialized (
     select
-      held.*,
+      locked.*,
       contract.*,
-      (held.state = cast('leased' as durable.dispatch_state)) as permitted,
       (
-        held.state = cast('leased' as durable.dispatch_state)
+        locked.state = cast('leased' as durable.dispatch_state)
         and not (
-          held.exit in (
+          locked.exit in (
             'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('succeeded')
-            and ((held.deadline_at <= held.now) is not true)
+            locked.exit in ('succeeded')
+            and ((locked.deadline_at <= locked.now) is not true)
           )
         )
-      ) as unknown,
+      ) as outcome_unknown,
       case
         when (
-          held.exit in (
+          locked.exit in (
             'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('lost')
-            and held.lost_lease_count < 100
+            locked.exit in ('lost')
+            and locked.lost_lease_count < 100
           )
-        ) then (held.attempt - 1)
-        when held.exit in ('retried') then least(
-          held.attempt,
+        ) then (locked.attempt - 1)
+        when locked.exit in ('retried') then least(
+          locked.attempt,
           (contract.max_attempts - 1)
         )
-        else held.attempt
-      end as counted
+        else locked.attempt
+      end as attempts_used
     from
-      held,
+      locked,
       lateral (
         select
           durable.contract.provider_safety,
@@ -156,29 +155,32 @@ with
           durable.contract.lease_duration,
           durable.contract.attempt_offsets
         from durable.contract
-        where durable.contract.contract_key = held.contract_key
+        where durable.contract.contract_key = locked.contract_key
         offset 0 rows
       ) as contract
   ),
-  judged as materialized (
+  evaluated as materialized (
     select
       facts.*,
       (
         not (facts.exit in ('not_applied'))
         and (
           facts.ambiguous
-          or facts.unknown
+          or facts.outcome_unknown
         )
-      ) as doubt,
+      ) as next_ambiguous,
       case
         when (
           facts.exit in (
             'retry', 'unknown', 'succeeded'
           )
           and facts.attempt_offsets is not null
-        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.counted and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
-        when facts.exit in (
-          'retry', 'unknown', 'succeeded', 'lost'
+        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.attempts_used and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
+        when (
+          facts.exit in (
+            'retry', 'unknown', 'succeeded'
+          )
+          or facts.exit in ('lost')
         ) then (facts.now + make_interval(secs => least(
           pg_catalog.date_part('epoch', facts.retry_maximum),
           (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
@@ -215,63 +217,63 @@ with
   ),
   decided as materialized (
     select
-      judged.*,
+      evaluated.*,
       case
         when (
-          judged.exit in (
+          evaluated.exit in (
             'succeeded', 'applied'
           )
-          and not (judged.unknown)
+          and not (evaluated.outcome_unknown)
         ) then 'succeeded'
         when (
-          judged.disabled
-          and not (judged.cancel_requested_at is not null)
+          evaluated.disabled
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'scope_disabled'
         when (
-          judged.exit in ('unavailable')
-          and judged.decode_failure_count >= 9
-          and not (judged.cancel_requested_at is not null)
+          evaluated.exit in ('unavailable')
+          and evaluated.decode_failure_count >= 9
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'contract_unavailable'
         when (
-          judged.counted < judged.max_attempts
-          and ((judged.retry_at < coalesce(least(judged.deadline_at, judged.start_deadline_at), 'infinity')))
+          evaluated.attempts_used < evaluated.max_attempts
+          and ((evaluated.retry_at < coalesce(least(evaluated.deadline_at, evaluated.start_deadline_at), 'infinity')))
           and not (
-            judged.cancel_requested_at is not null
-            or judged.exit in (
+            evaluated.cancel_requested_at is not null
+            or evaluated.exit in (
               'no_effect', 'canceled'
             )
             or (
-              judged.doubt
+              evaluated.next_ambiguous
               and (
-                judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
-                or judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+                evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
               )
             )
             or (
-              judged.exit in ('not_applied')
-              and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+              evaluated.exit in ('not_applied')
+              and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
             )
           )
         ) then 'ready'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
         ) then 'reconciliation_required'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
-        when judged.doubt then 'ambiguous_outcome'
-        when judged.cancel_requested_at is not null then 'canceled'
+        when evaluated.next_ambiguous then 'ambiguous_outcome'
+        when evaluated.cancel_requested_at is not null then 'canceled'
         when (
-          judged.exit in ('not_applied')
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.exit in ('not_applied')
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
         else 'failed'
       end as next
-    from judged
+    from evaluated
   ),
-  went_on as (
+  updated as (
     update durable.dispatch
     set
       state = case
@@ -299,9 +301,9 @@ with
       end,
       reconcile_at = case
         when (
-          decided.doubt
+          decided.next_ambiguous
           and not (decided.next = 'ready')
-          and decided.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+          and not (decided.provider_safety = cast('manual_resolution' as durable.provider_safety))
         ) then coalesce(
           decided.reconcile_at,
           (decided.now + greatest(decided.retry_initial, decided.lease_duration))
@@ -313,19 +315,19 @@ with
       end,
       epoch_no = decided.epoch_no,
       revision = (durable.dispatch.revision + 1),
-      attempt = decided.counted,
+      attempt = decided.attempts_used,
       lost_lease_count = case
         when (
           decided.exit in ('lost')
-          and durable.dispatch.lost_lease_count < 100
-        ) then (durable.dispatch.lost_lease_count + 1)
-        else durable.dispatch.lost_lease_count
+          and decided.lost_lease_count < 100
+        ) then (decided.lost_lease_count + 1)
+        else decided.lost_lease_count
       end,
       decode_failure_count = case
-        when decided.exit in ('unavailable') then (durable.dispatch.decode_failure_count + 1)
+        when decided.exit in ('unavailable') then (decided.decode_failure_count + 1)
         else 0
       end,
-      ambiguous = decided.doubt,
+      ambiguous = decided.next_ambiguous,
       cancel_requested_at = decided.cancel_requested_at,
       start_deadline_at = decided.start_deadline_at,
       lease_owner = cast(null as uuid),
@@ -335,9 +337,9 @@ with
     where (
       (durable.dispatch.scope_key = any (array [decided.scope_key]))
       and durable.dispatch.work_id = decided.work_id
-      and decided.next not in (
+      and not (decided.next in (
         'succeeded', 'failed', 'canceled'
-      )
+      ))
     )
     returning
       durable.dispatch.scope_key,
@@ -346,22 +348,21 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  ended as (
+  deleted as (
     delete from durable.dispatch
     using decided
     where (
@@ -378,47 +379,46 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  done as materialized (
-    select went_on.*
-    from went_on
+  output as materialized (
+    select updated.*
+    from updated
     union all
-    select ended.*
-    from ended
+    select deleted.*
+    from deleted
   ),
-  closed as (
+  finished as (
     update durable.work
     set
-      final_state = cast(done.next as durable.final_state),
-      finished_at = done.now,
-      revision = (done.revision + 1),
-      code = done.code,
-      deadline_at = done.deadline_at
-    from done
+      final_state = cast(output.next as durable.final_state),
+      finished_at = output.now,
+      revision = (output.revision + 1),
+      code = output.code,
+      deadline_at = output.deadline_at
+    from output
     where (
-      (durable.work.scope_key = any (array [done.scope_key]))
-      and durable.work.work_id = done.work_id
-      and done.next in (
+      (durable.work.scope_key = any (array [output.scope_key]))
+      and durable.work.work_id = output.work_id
+      and output.next in (
         'failed', 'canceled'
       )
     )
     returning durable.work.work_id
   ),
-  told as (
+  suspension_event as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -429,23 +429,23 @@ with
       reason
     )
     select
-      done.now,
-      done.scope_key,
-      done.lease_generation,
-      done.work_id,
+      output.now,
+      output.scope_key,
+      output.lease_generation,
+      output.work_id,
       'suspended',
-      done.code,
-      done.next
-    from done
+      output.code,
+      output.next
+    from output
     where (
-      done.exit in (
+      output.exit in (
         'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
         'unknown', 'lost', 'expired'
       )
-      and done.next not in (
+      and not (output.next in (
         'succeeded', 'failed', 'canceled'
-      )
-      and done.next <> 'ready'
+      ))
+      and not (output.next = 'ready')
     )
     returning durable.work_event.work_id
   ),
@@ -453,74 +453,88 @@ with
     update durable.permit
     set
       state = case
-        when done.next = 'succeeded' then cast('applied' as durable.permit_state)
-        when done.unknown then cast('unresolved' as durable.permit_state)
+        when output.next = 'succeeded' then cast('applied' as durable.permit_state)
+        when output.outcome_unknown then cast('unresolved' as durable.permit_state)
         else cast('no_effect' as durable.permit_state)
       end,
-      settled_at = done.now,
-      code = done.code,
-      result = done.result
-    from done
+      settled_at = output.now,
+      code = output.code,
+      result = output.result
+    from output
     where (
-      done.permitted
-      and (durable.permit.scope_key = any (array [done.scope_key]))
-      and durable.permit.work_id = done.work_id
-      and durable.permit.lease_generation = done.lease_generation
+      output.state = cast('leased' as durable.dispatch_state)
+      and (durable.permit.scope_key = any (array [output.scope_key]))
+      and durable.permit.work_id = output.work_id
+      and durable.permit.lease_generation = output.lease_generation
     )
     returning durable.permit.work_id
   )
-select done.number, done.next
-from done;
+select output.ordinality, output.next
+from output;
 
 -- SettleSql.REPORTED
 with
-  works as materialized (
+  batch as materialized (
     select
-      given.*,
+      batch.*,
       w.enqueued_at
     from
       (
-        select *
-        from unnest(cast(
-          :scope_keys
-          as bigint[]
-        ), cast(
-          :work_ids
-          as uuid[]
-        ), cast(
-          :generations
-          as int[]
-        ), cast(
-          :exits
-          as text[]
-        ), cast(
-          :codes
-          as text[]
-        ), cast(
-          :results
-          as bytea[]
-        )) with ordinality as given (
-          scope_keys,
-          work_ids,
-          generations,
-          exits,
-          codes,
-          results,
-          number
+        select
+          batch.scope_key,
+          batch.work_id,
+          batch.generation,
+          batch.exit,
+          batch.code,
+          batch.result,
+          batch.ordinality
+        from unnest(
+          cast(
+            :batch_scope_key
+            as bigint[]
+          ),
+          cast(
+            :batch_work_id
+            as uuid[]
+          ),
+          cast(
+            :batch_generation
+            as int[]
+          ),
+          cast(
+            :batch_exit
+            as text[]
+          ),
+          cast(
+            :batch_code
+            as text[]
+          ),
+          cast(
+            :batch_result
+            as bytea[]
+          )
+        ) with ordinality as batch (
+          scope_key,
+          work_id,
+          generation,
+          exit,
+          code,
+          result,
+          ordinality
         )
-        order by given.scope_keys, given.work_ids
-      ) as given,
+        order by batch.scope_key, batch.work_id
+      ) as batch,
       lateral (
         select w.enqueued_at
         from durable.work as w
         where (
-          w.scope_key = given.scope_keys
-          and w.work_id = given.work_ids
+          w.scope_key = batch.scope_key
+          and w.work_id = batch.work_id
         )
         for no key update skip locked
       ) as w
   ),
-  held as materialized (
+  locked as materialized (
     select
       r.scope_key,
       r.work_id,
@@ -536,15 +550,15 @@ with
       r.start_deadline_at,
       r.cancel_requested_at,
       r.ambiguous,
-      works.exits as exit,
-      works.codes as code,
-      works.results as result,
-      works.number,
-      works.enqueued_at,
+      batch.exit,
+      batch.code,
+      batch.result,
+      batch.ordinality,
+      batch.enqueued_at,
       pg_catalog.clock_timestamp() as now,
       false as disabled
     from
-      works,
+      batch,
       lateral (
         select
           r.scope_key,
@@ -563,9 +577,9 @@ with
           r.ambiguous
         from durable.dispatch as r
         where (
-          r.scope_key = works.scope_keys
-          and r.work_id = works.work_ids
-          and r.lease_generation = works.generations
+          r.scope_key = batch.scope_key
+          and r.work_id = batch.work_id
+          and r.lease_generation = batch.generation
           and r.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -587,44 +601,43 @@ with
       ) as r
     where (
       select count(*)
-      from works
+      from batch
     ) > 0
   ),
   facts as materialized (
     select
-      held.*,
+      locked.*,
       contract.*,
-      (held.state = cast('leased' as durable.dispatch_state)) as permitted,
       (
-        held.state = cast('leased' as durable.dispatch_state)
+        locked.state = cast('leased' as durable.dispatch_state)
         and not (
-          held.exit in (
+          locked.exit in (
             'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('succeeded')
-            and ((held.deadline_at <= held.now) is not true)
+            locked.exit in ('succeeded')
+            and ((locked.deadline_at <= locked.now) is not true)
           )
         )
-      ) as unknown,
+      ) as outcome_unknown,
       case
         when (
-          held.exit in (
+          locked.exit in (
             'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('lost')
-            and held.lost_lease_count < 100
+            locked.exit in ('lost')
+            and locked.lost_lease_count < 100
           )
-        ) then (held.attempt - 1)
-        when held.exit in ('retried') then least(
-          held.attempt,
+        ) then (locked.attempt - 1)
+        when locked.exit in ('retried') then least(
+          locked.attempt,
           (contract.max_attempts - 1)
         )
-        else held.attempt
-      end as counted
+        else locked.attempt
+      end as attempts_used
     from
-      held,
+      locked,
       lateral (
         select
           durable.contract.provider_safety,
@@ -634,29 +647,32 @@ with
           durable.contract.lease_duration,
           durable.contract.attempt_offsets
         from durable.contract
-        where durable.contract.contract_key = held.contract_key
+        where durable.contract.contract_key = locked.contract_key
         offset 0 rows
       ) as contract
   ),
-  judged as materialized (
+  evaluated as materialized (
     select
       facts.*,
       (
         not (facts.exit in ('not_applied'))
         and (
           facts.ambiguous
-          or facts.unknown
+          or facts.outcome_unknown
         )
-      ) as doubt,
+      ) as next_ambiguous,
       case
         when (
           facts.exit in (
             'retry', 'unknown', 'succeeded'
           )
           and facts.attempt_offsets is not null
-        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.counted and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
-        when facts.exit in (
-          'retry', 'unknown', 'succeeded', 'lost'
+        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.attempts_used and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
+        when (
+          facts.exit in (
+            'retry', 'unknown', 'succeeded'
+          )
+          or facts.exit in ('lost')
         ) then (facts.now + make_interval(secs => least(
           pg_catalog.date_part('epoch', facts.retry_maximum),
           (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
@@ -693,63 +709,63 @@ with
   ),
   decided as materialized (
     select
-      judged.*,
+      evaluated.*,
       case
         when (
-          judged.exit in (
+          evaluated.exit in (
             'succeeded', 'applied'
           )
-          and not (judged.unknown)
+          and not (evaluated.outcome_unknown)
         ) then 'succeeded'
         when (
-          judged.disabled
-          and not (judged.cancel_requested_at is not null)
+          evaluated.disabled
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'scope_disabled'
         when (
-          judged.exit in ('unavailable')
-          and judged.decode_failure_count >= 9
-          and not (judged.cancel_requested_at is not null)
+          evaluated.exit in ('unavailable')
+          and evaluated.decode_failure_count >= 9
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'contract_unavailable'
         when (
-          judged.counted < judged.max_attempts
-          and ((judged.retry_at < coalesce(least(judged.deadline_at, judged.start_deadline_at), 'infinity')))
+          evaluated.attempts_used < evaluated.max_attempts
+          and ((evaluated.retry_at < coalesce(least(evaluated.deadline_at, evaluated.start_deadline_at), 'infinity')))
           and not (
-            judged.cancel_requested_at is not null
-            or judged.exit in (
+            evaluated.cancel_requested_at is not null
+            or evaluated.exit in (
               'no_effect', 'canceled'
             )
             or (
-              judged.doubt
+              evaluated.next_ambiguous
               and (
-                judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
-                or judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+                evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
               )
             )
             or (
-              judged.exit in ('not_applied')
-              and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+              evaluated.exit in ('not_applied')
+              and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
             )
           )
         ) then 'ready'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
         ) then 'reconciliation_required'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
-        when judged.doubt then 'ambiguous_outcome'
-        when judged.cancel_requested_at is not null then 'canceled'
+        when evaluated.next_ambiguous then 'ambiguous_outcome'
+        when evaluated.cancel_requested_at is not null then 'canceled'
         when (
-          judged.exit in ('not_applied')
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.exit in ('not_applied')
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
         else 'failed'
       end as next
-    from judged
+    from evaluated
   ),
-  went_on as (
+  updated as (
     update durable.dispatch
     set
       state = case
@@ -777,9 +793,9 @@ with
       end,
       reconcile_at = case
         when (
-          decided.doubt
+          decided.next_ambiguous
           and not (decided.next = 'ready')
-          and decided.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+          and not (decided.provider_safety = cast('manual_resolution' as durable.provider_safety))
         ) then coalesce(
           decided.reconcile_at,
           (decided.now + greatest(decided.retry_initial, decided.lease_duration))
@@ -791,19 +807,19 @@ with
       end,
       epoch_no = decided.epoch_no,
       revision = (durable.dispatch.revision + 1),
-      attempt = decided.counted,
+      attempt = decided.attempts_used,
       lost_lease_count = case
         when (
           decided.exit in ('lost')
-          and durable.dispatch.lost_lease_count < 100
-        ) then (durable.dispatch.lost_lease_count + 1)
-        else durable.dispatch.lost_lease_count
+          and decided.lost_lease_count < 100
+        ) then (decided.lost_lease_count + 1)
+        else decided.lost_lease_count
       end,
       decode_failure_count = case
-        when decided.exit in ('unavailable') then (durable.dispatch.decode_failure_count + 1)
+        when decided.exit in ('unavailable') then (decided.decode_failure_count + 1)
         else 0
       end,
-      ambiguous = decided.doubt,
+      ambiguous = decided.next_ambiguous,
       cancel_requested_at = decided.cancel_requested_at,
       start_deadline_at = decided.start_deadline_at,
       lease_owner = cast(null as uuid),
@@ -813,9 +829,9 @@ with
     where (
       (durable.dispatch.scope_key = any (array [decided.scope_key]))
       and durable.dispatch.work_id = decided.work_id
-      and decided.next not in (
+      and not (decided.next in (
         'succeeded', 'failed', 'canceled'
-      )
+      ))
     )
     returning
       durable.dispatch.scope_key,
@@ -824,22 +840,21 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  ended as (
+  deleted as (
     delete from durable.dispatch
     using decided
     where (
@@ -856,47 +871,46 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  done as materialized (
-    select went_on.*
-    from went_on
+  output as materialized (
+    select updated.*
+    from updated
     union all
-    select ended.*
-    from ended
+    select deleted.*
+    from deleted
   ),
-  closed as (
+  finished as (
     update durable.work
     set
-      final_state = cast(done.next as durable.final_state),
-      finished_at = done.now,
-      revision = (done.revision + 1),
-      code = done.code,
-      deadline_at = done.deadline_at
-    from done
+      final_state = cast(output.next as durable.final_state),
+      finished_at = output.now,
+      revision = (output.revision + 1),
+      code = output.code,
+      deadline_at = output.deadline_at
+    from output
     where (
-      (durable.work.scope_key = any (array [done.scope_key]))
-      and durable.work.work_id = done.work_id
-      and done.next in (
+      (durable.work.scope_key = any (array [output.scope_key]))
+      and durable.work.work_id = output.work_id
+      and output.next in (
         'failed', 'canceled'
       )
     )
     returning durable.work.work_id
   ),
-  told as (
+  suspension_event as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -907,23 +921,23 @@ with
       reason
     )
     select
-      done.now,
-      done.scope_key,
-      done.lease_generation,
-      done.work_id,
+      output.now,
+      output.scope_key,
+      output.lease_generation,
+      output.work_id,
       'suspended',
-      done.code,
-      done.next
-    from done
+      output.code,
+      output.next
+    from output
     where (
-      done.exit in (
+      output.exit in (
         'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
         'unknown', 'lost', 'expired'
       )
-      and done.next not in (
+      and not (output.next in (
         'succeeded', 'failed', 'canceled'
-      )
-      and done.next <> 'ready'
+      ))
+      and not (output.next = 'ready')
     )
     returning durable.work_event.work_id
   ),
@@ -931,74 +945,88 @@ with
     update durable.permit
     set
       state = case
-        when done.next = 'succeeded' then cast('applied' as durable.permit_state)
-        when done.unknown then cast('unresolved' as durable.permit_state)
+        when output.next = 'succeeded' then cast('applied' as durable.permit_state)
+        when output.outcome_unknown then cast('unresolved' as durable.permit_state)
         else cast('no_effect' as durable.permit_state)
       end,
-      settled_at = done.now,
-      code = done.code,
-      result = done.result
-    from done
+      settled_at = output.now,
+      code = output.code,
+      result = output.result
+    from output
     where (
-      done.permitted
-      and (durable.permit.scope_key = any (array [done.scope_key]))
-      and durable.permit.work_id = done.work_id
-      and durable.permit.lease_generation = done.lease_generation
+      output.state = cast('leased' as durable.dispatch_state)
+      and (durable.permit.scope_key = any (array [output.scope_key]))
+      and durable.permit.work_id = output.work_id
+      and durable.permit.lease_generation = output.lease_generation
     )
     returning durable.permit.work_id
   )
-select done.number, done.next
-from done;
+select output.ordinality, output.next
+from output;
 
--- SettleSql.REPORTED_PATIENTLY
+-- SettleSql.REPORTED_BLOCKING
 with
-  works as materialized (
+  batch as materialized (
     select
-      given.*,
+      batch.*,
       w.enqueued_at
     from
       (
-        select *
-        from unnest(cast(
-          :scope_keys
-          as bigint[]
-        ), cast(
-          :work_ids
-          as uuid[]
-        ), cast(
-          :generations
-          as int[]
-        ), cast(
-          :exits
-          as text[]
-        ), cast(
-          :codes
-          as text[]
-        ), cast(
-          :results
-          as bytea[]
-        )) with ordinality as given (
-          scope_keys,
-          work_ids,
-          generations,
-          exits,
-          codes,
-          results,
-          number
+        select
+          batch.scope_key,
+          batch.work_id,
+          batch.generation,
+          batch.exit,
+          batch.code,
+          batch.result,
+          batch.ordinality
+        from unnest(
+          cast(
+            :batch_scope_key
+            as bigint[]
+          ),
+          cast(
+            :batch_work_id
+            as uuid[]
+          ),
+          cast(
+            :batch_generation
+            as int[]
+          ),
+          cast(
+            :batch_exit
+            as text[]
+          ),
+          cast(
+            :batch_code
+            as text[]
+          ),
+          cast(
+            :batch_result
+            as bytea[]
+          )
+        ) with ordinality as batch (
+          scope_key,
+          work_id,
+          generation,
+          exit,
+          code,
+          result,
+          ordinality
         )
-        order by given.scope_keys, given.work_ids
-      ) as given,
+        order by batch.scope_key, batch.work_id
+      ) as batch,
       lateral (
         select w.enqueued_at
         from durable.work as w
         where (
-          w.scope_key = given.scope_keys
-          and w.work_id = given.work_ids
+          w.scope_key = batch.scope_key
+          and w.work_id = batch.work_id
         )
         for no key update
       ) as w
   ),
-  held as materialized (
+  locked as materialized (
     select
       r.scope_key,
       r.work_id,
@@ -1014,15 +1042,15 @@ with
       r.start_deadline_at,
       r.cancel_requested_at,
       r.ambiguous,
-      works.exits as exit,
-      works.codes as code,
-      works.results as result,
-      works.number,
-      works.enqueued_at,
+      batch.exit,
+      batch.code,
+      batch.result,
+      batch.ordinality,
+      batch.enqueued_at,
       pg_catalog.clock_timestamp() as now,
       false as disabled
     from
-      works,
+      batch,
       lateral (
         select
           r.scope_key,
@@ -1041,9 +1069,9 @@ with
           r.ambiguous
         from durable.dispatch as r
         where (
-          r.scope_key = works.scope_keys
-          and r.work_id = works.work_ids
-          and r.lease_generation = works.generations
+          r.scope_key = batch.scope_key
+          and r.work_id = batch.work_id
+          and r.lease_generation = batch.generation
           and r.epoch_no = (
             select durable.store.epoch_no
             from durable.store
@@ -1065,44 +1093,43 @@ with
       ) as r
     where (
       select count(*)
-      from works
+      from batch
     ) > 0
   ),
   facts as materialized (
     select
-      held.*,
+      locked.*,
       contract.*,
-      (held.state = cast('leased' as durable.dispatch_state)) as permitted,
       (
-        held.state = cast('leased' as durable.dispatch_state)
+        locked.state = cast('leased' as durable.dispatch_state)
         and not (
-          held.exit in (
+          locked.exit in (
             'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('succeeded')
-            and ((held.deadline_at <= held.now) is not true)
+            locked.exit in ('succeeded')
+            and ((locked.deadline_at <= locked.now) is not true)
           )
         )
-      ) as unknown,
+      ) as outcome_unknown,
       case
         when (
-          held.exit in (
+          locked.exit in (
             'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('lost')
-            and held.lost_lease_count < 100
+            locked.exit in ('lost')
+            and locked.lost_lease_count < 100
           )
-        ) then (held.attempt - 1)
-        when held.exit in ('retried') then least(
-          held.attempt,
+        ) then (locked.attempt - 1)
+        when locked.exit in ('retried') then least(
+          locked.attempt,
           (contract.max_attempts - 1)
         )
-        else held.attempt
-      end as counted
+        else locked.attempt
+      end as attempts_used
     from
-      held,
+      locked,
       lateral (
         select
           durable.contract.provider_safety,
@@ -1112,29 +1139,32 @@ with
           durable.contract.lease_duration,
           durable.contract.attempt_offsets
         from durable.contract
-        where durable.contract.contract_key = held.contract_key
+        where durable.contract.contract_key = locked.contract_key
         offset 0 rows
       ) as contract
   ),
-  judged as materialized (
+  evaluated as materialized (
     select
       facts.*,
       (
         not (facts.exit in ('not_applied'))
         and (
           facts.ambiguous
-          or facts.unknown
+          or facts.outcome_unknown
         )
-      ) as doubt,
+      ) as next_ambiguous,
       case
         when (
           facts.exit in (
             'retry', 'unknown', 'succeeded'
           )
           and facts.attempt_offsets is not null
-        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.counted and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
-        when facts.exit in (
-          'retry', 'unknown', 'succeeded', 'lost'
+        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.attempts_used and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
+        when (
+          facts.exit in (
+            'retry', 'unknown', 'succeeded'
+          )
+          or facts.exit in ('lost')
         ) then (facts.now + make_interval(secs => least(
           pg_catalog.date_part('epoch', facts.retry_maximum),
           (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
@@ -1171,63 +1201,63 @@ with
   ),
   decided as materialized (
     select
-      judged.*,
+      evaluated.*,
       case
         when (
-          judged.exit in (
+          evaluated.exit in (
             'succeeded', 'applied'
           )
-          and not (judged.unknown)
+          and not (evaluated.outcome_unknown)
         ) then 'succeeded'
         when (
-          judged.disabled
-          and not (judged.cancel_requested_at is not null)
+          evaluated.disabled
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'scope_disabled'
         when (
-          judged.exit in ('unavailable')
-          and judged.decode_failure_count >= 9
-          and not (judged.cancel_requested_at is not null)
+          evaluated.exit in ('unavailable')
+          and evaluated.decode_failure_count >= 9
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'contract_unavailable'
         when (
-          judged.counted < judged.max_attempts
-          and ((judged.retry_at < coalesce(least(judged.deadline_at, judged.start_deadline_at), 'infinity')))
+          evaluated.attempts_used < evaluated.max_attempts
+          and ((evaluated.retry_at < coalesce(least(evaluated.deadline_at, evaluated.start_deadline_at), 'infinity')))
           and not (
-            judged.cancel_requested_at is not null
-            or judged.exit in (
+            evaluated.cancel_requested_at is not null
+            or evaluated.exit in (
               'no_effect', 'canceled'
             )
             or (
-              judged.doubt
+              evaluated.next_ambiguous
               and (
-                judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
-                or judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+                evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
               )
             )
             or (
-              judged.exit in ('not_applied')
-              and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+              evaluated.exit in ('not_applied')
+              and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
             )
           )
         ) then 'ready'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
         ) then 'reconciliation_required'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
-        when judged.doubt then 'ambiguous_outcome'
-        when judged.cancel_requested_at is not null then 'canceled'
+        when evaluated.next_ambiguous then 'ambiguous_outcome'
+        when evaluated.cancel_requested_at is not null then 'canceled'
         when (
-          judged.exit in ('not_applied')
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.exit in ('not_applied')
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
         else 'failed'
       end as next
-    from judged
+    from evaluated
   ),
-  went_on as (
+  updated as (
     update durable.dispatch
     set
       state = case
@@ -1255,9 +1285,9 @@ with
       end,
       reconcile_at = case
         when (
-          decided.doubt
+          decided.next_ambiguous
           and not (decided.next = 'ready')
-          and decided.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+          and not (decided.provider_safety = cast('manual_resolution' as durable.provider_safety))
         ) then coalesce(
           decided.reconcile_at,
           (decided.now + greatest(decided.retry_initial, decided.lease_duration))
@@ -1269,19 +1299,19 @@ with
       end,
       epoch_no = decided.epoch_no,
       revision = (durable.dispatch.revision + 1),
-      attempt = decided.counted,
+      attempt = decided.attempts_used,
       lost_lease_count = case
         when (
           decided.exit in ('lost')
-          and durable.dispatch.lost_lease_count < 100
-        ) then (durable.dispatch.lost_lease_count + 1)
-        else durable.dispatch.lost_lease_count
+          and decided.lost_lease_count < 100
+        ) then (decided.lost_lease_count + 1)
+        else decided.lost_lease_count
       end,
       decode_failure_count = case
-        when decided.exit in ('unavailable') then (durable.dispatch.decode_failure_count + 1)
+        when decided.exit in ('unavailable') then (decided.decode_failure_count + 1)
         else 0
       end,
-      ambiguous = decided.doubt,
+      ambiguous = decided.next_ambiguous,
       cancel_requested_at = decided.cancel_requested_at,
       start_deadline_at = decided.start_deadline_at,
       lease_owner = cast(null as uuid),
@@ -1291,9 +1321,9 @@ with
     where (
       (durable.dispatch.scope_key = any (array [decided.scope_key]))
       and durable.dispatch.work_id = decided.work_id
-      and decided.next not in (
+      and not (decided.next in (
         'succeeded', 'failed', 'canceled'
-      )
+      ))
     )
     returning
       durable.dispatch.scope_key,
@@ -1302,22 +1332,21 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  ended as (
+  deleted as (
     delete from durable.dispatch
     using decided
     where (
@@ -1334,47 +1363,46 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  done as materialized (
-    select went_on.*
-    from went_on
+  output as materialized (
+    select updated.*
+    from updated
     union all
-    select ended.*
-    from ended
+    select deleted.*
+    from deleted
   ),
-  closed as (
+  finished as (
     update durable.work
     set
-      final_state = cast(done.next as durable.final_state),
-      finished_at = done.now,
-      revision = (done.revision + 1),
-      code = done.code,
-      deadline_at = done.deadline_at
-    from done
+      final_state = cast(output.next as durable.final_state),
+      finished_at = output.now,
+      revision = (output.revision + 1),
+      code = output.code,
+      deadline_at = output.deadline_at
+    from output
     where (
-      (durable.work.scope_key = any (array [done.scope_key]))
-      and durable.work.work_id = done.work_id
-      and done.next in (
+      (durable.work.scope_key = any (array [output.scope_key]))
+      and durable.work.work_id = output.work_id
+      and output.next in (
         'failed', 'canceled'
       )
     )
     returning durable.work.work_id
   ),
-  told as (
+  suspension_event as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -1385,23 +1413,23 @@ with
       reason
     )
     select
-      done.now,
-      done.scope_key,
-      done.lease_generation,
-      done.work_id,
+      output.now,
+      output.scope_key,
+      output.lease_generation,
+      output.work_id,
       'suspended',
-      done.code,
-      done.next
-    from done
+      output.code,
+      output.next
+    from output
     where (
-      done.exit in (
+      output.exit in (
         'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
         'unknown', 'lost', 'expired'
       )
-      and done.next not in (
+      and not (output.next in (
         'succeeded', 'failed', 'canceled'
-      )
-      and done.next <> 'ready'
+      ))
+      and not (output.next = 'ready')
     )
     returning durable.work_event.work_id
   ),
@@ -1409,21 +1437,21 @@ with
     update durable.permit
     set
       state = case
-        when done.next = 'succeeded' then cast('applied' as durable.permit_state)
-        when done.unknown then cast('unresolved' as durable.permit_state)
+        when output.next = 'succeeded' then cast('applied' as durable.permit_state)
+        when output.outcome_unknown then cast('unresolved' as durable.permit_state)
         else cast('no_effect' as durable.permit_state)
       end,
-      settled_at = done.now,
-      code = done.code,
-      result = done.result
-    from done
+      settled_at = output.now,
+      code = output.code,
+      result = output.result
+    from output
     where (
-      done.permitted
-      and (durable.permit.scope_key = any (array [done.scope_key]))
-      and durable.permit.work_id = done.work_id
-      and durable.permit.lease_generation = done.lease_generation
+      output.state = cast('leased' as durable.dispatch_state)
+      and (durable.permit.scope_key = any (array [output.scope_key]))
+      and durable.permit.work_id = output.work_id
+      and durable.permit.lease_generation = output.lease_generation
     )
     returning durable.permit.work_id
   )
-select done.number, done.next
-from done;
+select output.ordinality, output.next
+from output;

@@ -1,40 +1,36 @@
 -- SucceedSql.SUCCEED
 with
-  ended as (
+  deleted as (
     delete from durable.dispatch
     using (
-      select
-        r.scope_key,
-        r.work_id,
-        given.succeeded_results as result,
-        given.number
+      select r.scope_key, r.work_id, success.result, success.ordinality
       from
         unnest(cast(
-          :succeeded_scopes
+          :success_scope_key
           as bigint[]
         ), cast(
-          :succeeded_works
+          :success_work_id
           as uuid[]
         ), cast(
-          :succeeded_generations
+          :success_generation
           as int[]
         ), cast(
-          :succeeded_results
+          :success_result
           as bytea[]
-        )) with ordinality as given (
-          succeeded_scopes,
-          succeeded_works,
-          succeeded_generations,
-          succeeded_results,
-          number
+        )) with ordinality as success (
+          scope_key,
+          work_id,
+          generation,
+          result,
+          ordinality
         ),
         lateral (
           select r.scope_key, r.work_id
           from durable.dispatch as r
           where (
-            r.scope_key = given.succeeded_scopes
-            and r.work_id = given.succeeded_works
-            and r.lease_generation = given.succeeded_generations
+            r.scope_key = success.scope_key
+            and r.work_id = success.work_id
+            and r.lease_generation = success.generation
             and r.epoch_no = (
               select durable.store.epoch_no
               from durable.store
@@ -55,31 +51,31 @@ with
           )
           for update skip locked
         ) as r
-    ) as held
+    ) as locked
     where (
-      (durable.dispatch.scope_key = any (array [held.scope_key]))
-      and durable.dispatch.work_id = held.work_id
+      (durable.dispatch.scope_key = any (array [locked.scope_key]))
+      and durable.dispatch.work_id = locked.work_id
     )
     returning
       durable.dispatch.scope_key,
       durable.dispatch.work_id,
       durable.dispatch.lease_generation,
-      held.result,
-      held.number
+      locked.result,
+      locked.ordinality
   ),
   settled as (
     update durable.permit
     set
       state = cast('applied' as durable.permit_state),
       settled_at = pg_catalog.clock_timestamp(),
-      result = ended.result
-    from ended
+      result = deleted.result
+    from deleted
     where (
-      (durable.permit.scope_key = any (array [ended.scope_key]))
-      and durable.permit.work_id = ended.work_id
-      and durable.permit.lease_generation = ended.lease_generation
+      (durable.permit.scope_key = any (array [deleted.scope_key]))
+      and durable.permit.work_id = deleted.work_id
+      and durable.permit.lease_generation = deleted.lease_generation
     )
     returning durable.permit.work_id
   )
-select ended.number
-from ended;
+select deleted.ordinality
+from deleted;

@@ -1,22 +1,22 @@
 -- DecisionSql.DECIDE[0]
 with
-  held as materialized (
+  locked as materialized (
     select
-      dispatch.scope_key,
-      dispatch.work_id,
-      dispatch.contract_key,
+      durable.dispatch.scope_key,
+      durable.dispatch.work_id,
+      durable.dispatch.contract_key,
       (
         select durable.store.epoch_no
         from durable.store
       ) as epoch_no,
-      dispatch.state,
-      dispatch.attempt,
-      dispatch.lost_lease_count,
-      dispatch.decode_failure_count,
-      dispatch.due_at,
-      dispatch.reconcile_at,
-      dispatch.deadline_at,
-      dispatch.start_deadline_at,
+      durable.dispatch.state,
+      durable.dispatch.attempt,
+      durable.dispatch.lost_lease_count,
+      durable.dispatch.decode_failure_count,
+      durable.dispatch.due_at,
+      durable.dispatch.reconcile_at,
+      durable.dispatch.deadline_at,
+      durable.dispatch.start_deadline_at,
       case
         when :decision = 'canceled' then coalesce(
           durable.dispatch.cancel_requested_at,
@@ -40,7 +40,7 @@ with
         :result
         as bytea[]
       ))[1] as result,
-      0 as number,
+      0 as ordinality,
       durable.work.enqueued_at,
       pg_catalog.clock_timestamp() as now,
       (durable.scope.disabled_at is not null) as disabled
@@ -64,39 +64,38 @@ with
   ),
   facts as materialized (
     select
-      held.*,
+      locked.*,
       contract.*,
-      (held.state = cast('leased' as durable.dispatch_state)) as permitted,
       (
-        held.state = cast('leased' as durable.dispatch_state)
+        locked.state = cast('leased' as durable.dispatch_state)
         and not (
-          held.exit in (
+          locked.exit in (
             'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('succeeded')
-            and ((held.deadline_at <= held.now) is not true)
+            locked.exit in ('succeeded')
+            and ((locked.deadline_at <= locked.now) is not true)
           )
         )
-      ) as unknown,
+      ) as outcome_unknown,
       case
         when (
-          held.exit in (
+          locked.exit in (
             'claim_released', 'postponed', 'unavailable'
           )
           or (
-            held.exit in ('lost')
-            and held.lost_lease_count < 100
+            locked.exit in ('lost')
+            and locked.lost_lease_count < 100
           )
-        ) then (held.attempt - 1)
-        when held.exit in ('retried') then least(
-          held.attempt,
+        ) then (locked.attempt - 1)
+        when locked.exit in ('retried') then least(
+          locked.attempt,
           (contract.max_attempts - 1)
         )
-        else held.attempt
-      end as counted
+        else locked.attempt
+      end as attempts_used
     from
-      held,
+      locked,
       lateral (
         select
           durable.contract.provider_safety,
@@ -106,29 +105,32 @@ with
           durable.contract.lease_duration,
           durable.contract.attempt_offsets
         from durable.contract
-        where durable.contract.contract_key = held.contract_key
+        where durable.contract.contract_key = locked.contract_key
         offset 0 rows
       ) as contract
   ),
-  judged as materialized (
+  evaluated as materialized (
     select
       facts.*,
       (
         not (facts.exit in ('not_applied'))
         and (
           facts.ambiguous
-          or facts.unknown
+          or facts.outcome_unknown
         )
-      ) as doubt,
+      ) as next_ambiguous,
       case
         when (
           facts.exit in (
             'retry', 'unknown', 'succeeded'
           )
           and facts.attempt_offsets is not null
-        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.counted and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
-        when facts.exit in (
-          'retry', 'unknown', 'succeeded', 'lost'
+        ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.attempts_used and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
+        when (
+          facts.exit in (
+            'retry', 'unknown', 'succeeded'
+          )
+          or facts.exit in ('lost')
         ) then (facts.now + make_interval(secs => least(
           pg_catalog.date_part('epoch', facts.retry_maximum),
           (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
@@ -165,63 +167,63 @@ with
   ),
   decided as materialized (
     select
-      judged.*,
+      evaluated.*,
       case
         when (
-          judged.exit in (
+          evaluated.exit in (
             'succeeded', 'applied'
           )
-          and not (judged.unknown)
+          and not (evaluated.outcome_unknown)
         ) then 'succeeded'
         when (
-          judged.disabled
-          and not (judged.cancel_requested_at is not null)
+          evaluated.disabled
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'scope_disabled'
         when (
-          judged.exit in ('unavailable')
-          and judged.decode_failure_count >= 9
-          and not (judged.cancel_requested_at is not null)
+          evaluated.exit in ('unavailable')
+          and evaluated.decode_failure_count >= 9
+          and not (evaluated.cancel_requested_at is not null)
         ) then 'contract_unavailable'
         when (
-          judged.counted < judged.max_attempts
-          and ((judged.retry_at < coalesce(least(judged.deadline_at, judged.start_deadline_at), 'infinity')))
+          evaluated.attempts_used < evaluated.max_attempts
+          and ((evaluated.retry_at < coalesce(least(evaluated.deadline_at, evaluated.start_deadline_at), 'infinity')))
           and not (
-            judged.cancel_requested_at is not null
-            or judged.exit in (
+            evaluated.cancel_requested_at is not null
+            or evaluated.exit in (
               'no_effect', 'canceled'
             )
             or (
-              judged.doubt
+              evaluated.next_ambiguous
               and (
-                judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
-                or judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+                evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
               )
             )
             or (
-              judged.exit in ('not_applied')
-              and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+              evaluated.exit in ('not_applied')
+              and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
             )
           )
         ) then 'ready'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
         ) then 'reconciliation_required'
         when (
-          judged.doubt
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.next_ambiguous
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
-        when judged.doubt then 'ambiguous_outcome'
-        when judged.cancel_requested_at is not null then 'canceled'
+        when evaluated.next_ambiguous then 'ambiguous_outcome'
+        when evaluated.cancel_requested_at is not null then 'canceled'
         when (
-          judged.exit in ('not_applied')
-          and judged.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          evaluated.exit in ('not_applied')
+          and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
         else 'failed'
       end as next
-    from judged
+    from evaluated
   ),
-  went_on as (
+  updated as (
     update durable.dispatch
     set
       state = case
@@ -249,9 +251,9 @@ with
       end,
       reconcile_at = case
         when (
-          decided.doubt
+          decided.next_ambiguous
           and not (decided.next = 'ready')
-          and decided.provider_safety <> cast('manual_resolution' as durable.provider_safety)
+          and not (decided.provider_safety = cast('manual_resolution' as durable.provider_safety))
         ) then coalesce(
           decided.reconcile_at,
           (decided.now + greatest(decided.retry_initial, decided.lease_duration))
@@ -263,19 +265,19 @@ with
       end,
       epoch_no = decided.epoch_no,
       revision = (durable.dispatch.revision + 1),
-      attempt = decided.counted,
+      attempt = decided.attempts_used,
       lost_lease_count = case
         when (
           decided.exit in ('lost')
-          and durable.dispatch.lost_lease_count < 100
-        ) then (durable.dispatch.lost_lease_count + 1)
-        else durable.dispatch.lost_lease_count
+          and decided.lost_lease_count < 100
+        ) then (decided.lost_lease_count + 1)
+        else decided.lost_lease_count
       end,
       decode_failure_count = case
-        when decided.exit in ('unavailable') then (durable.dispatch.decode_failure_count + 1)
+        when decided.exit in ('unavailable') then (decided.decode_failure_count + 1)
         else 0
       end,
-      ambiguous = decided.doubt,
+      ambiguous = decided.next_ambiguous,
       cancel_requested_at = decided.cancel_requested_at,
       start_deadline_at = decided.start_deadline_at,
       lease_owner = cast(null as uuid),
@@ -285,9 +287,9 @@ with
     where (
       (durable.dispatch.scope_key = any (array [decided.scope_key]))
       and durable.dispatch.work_id = decided.work_id
-      and decided.next not in (
+      and not (decided.next in (
         'succeeded', 'failed', 'canceled'
-      )
+      ))
     )
     returning
       durable.dispatch.scope_key,
@@ -296,22 +298,21 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  ended as (
+  deleted as (
     delete from durable.dispatch
     using decided
     where (
@@ -328,47 +329,46 @@ with
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
       decided.state,
-      decided.number,
+      decided.ordinality,
       decided.exit,
       case
         when (
           decided.exit in ('succeeded')
-          and decided.unknown
+          and decided.outcome_unknown
         ) then 'succeeded_after_deadline'
         else decided.code
       end as code,
       decided.result,
       decided.now,
-      decided.permitted,
-      decided.unknown,
+      decided.outcome_unknown,
       decided.next
   ),
-  done as materialized (
-    select went_on.*
-    from went_on
+  output as materialized (
+    select updated.*
+    from updated
     union all
-    select ended.*
-    from ended
+    select deleted.*
+    from deleted
   ),
-  closed as (
+  finished as (
     update durable.work
     set
-      final_state = cast(done.next as durable.final_state),
-      finished_at = done.now,
-      revision = (done.revision + 1),
-      code = done.code,
-      deadline_at = done.deadline_at
-    from done
+      final_state = cast(output.next as durable.final_state),
+      finished_at = output.now,
+      revision = (output.revision + 1),
+      code = output.code,
+      deadline_at = output.deadline_at
+    from output
     where (
-      (durable.work.scope_key = any (array [done.scope_key]))
-      and durable.work.work_id = done.work_id
-      and done.next in (
+      (durable.work.scope_key = any (array [output.scope_key]))
+      and durable.work.work_id = output.work_id
+      and output.next in (
         'failed', 'canceled'
       )
     )
     returning durable.work.work_id
   ),
-  told as (
+  suspension_event as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -379,23 +379,23 @@ with
       reason
     )
     select
-      done.now,
-      done.scope_key,
-      done.lease_generation,
-      done.work_id,
+      output.now,
+      output.scope_key,
+      output.lease_generation,
+      output.work_id,
       'suspended',
-      done.code,
-      done.next
-    from done
+      output.code,
+      output.next
+    from output
     where (
-      done.exit in (
+      output.exit in (
         'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
         'unknown', 'lost', 'expired'
       )
-      and done.next not in (
+      and not (output.next in (
         'succeeded', 'failed', 'canceled'
-      )
-      and done.next <> 'ready'
+      ))
+      and not (output.next = 'ready')
     )
     returning durable.work_event.work_id
   ),
@@ -403,21 +403,21 @@ with
     update durable.permit
     set
       state = case
-        when done.exit = 'not_applied' then cast('no_effect' as durable.permit_state)
+        when output.exit = 'not_applied' then cast('no_effect' as durable.permit_state)
         else cast('applied' as durable.permit_state)
       end,
-      settled_at = done.now,
-      code = done.code,
-      result = done.result
-    from done
+      settled_at = output.now,
+      code = output.code,
+      result = output.result
+    from output
     where (
-      (durable.permit.scope_key = any (array [done.scope_key]))
-      and durable.permit.work_id = done.work_id
+      (durable.permit.scope_key = any (array [output.scope_key]))
+      and durable.permit.work_id = output.work_id
       and durable.permit.state = cast('unresolved' as durable.permit_state)
       and (
-        done.exit = 'not_applied'
+        output.exit = 'not_applied'
         or (
-          done.exit = 'applied'
+          output.exit = 'applied'
           and durable.permit.lease_generation = (
             select max(other.lease_generation)
             from durable.permit as other
@@ -446,27 +446,27 @@ with
       result
     )
     select
-      done.scope_key,
-      done.work_id,
-      (done.lease_generation + 1),
+      output.scope_key,
+      output.work_id,
+      (output.lease_generation + 1),
       0,
       (
         select durable.store.epoch_no
         from durable.store
       ),
       cast('applied' as durable.permit_state),
-      done.now,
-      done.now,
-      done.code,
-      done.result
-    from done
+      output.now,
+      output.now,
+      output.code,
+      output.result
+    from output
     where (
-      done.exit = 'applied'
+      output.exit = 'applied'
       and (not exists (select 1 as one
       from durable.permit
       where (
-        durable.permit.scope_key = done.scope_key
-        and durable.permit.work_id = done.work_id
+        durable.permit.scope_key = output.scope_key
+        and durable.permit.work_id = output.work_id
         and durable.permit.state = cast('unresolved' as durable.permit_state)
       )))
     )
@@ -484,19 +484,19 @@ with
       reason
     )
     select
-      done.now,
+      output.now,
       :scope_key,
-      done.lease_generation,
-      done.work_id,
+      output.lease_generation,
+      output.work_id,
       :kind,
-      done.next,
+      output.next,
       :actor,
       :reason
-    from done
+    from output
     returning durable.work_event.work_id
   )
-select done.next
-from done;
+select output.next
+from output;
 
 -- DecisionSql.KEEP[0]
 with

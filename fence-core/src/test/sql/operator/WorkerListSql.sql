@@ -1,7 +1,6 @@
 -- WorkerListSql.LIST[0]
 select
   durable.worker.worker_id,
-  durable.worker.incarnation,
   durable.worker.display_name,
   durable.worker.epoch,
   durable.worker.started_at,

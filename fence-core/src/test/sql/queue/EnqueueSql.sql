@@ -6,7 +6,7 @@ with
       request.scope_key,
       request.contract_key,
       request.fingerprint,
-      request.command_id,
+      request.name,
       request.idempotency_key,
       request.payload,
       request.rank,
@@ -48,7 +48,7 @@ with
           as bytea[]
         )),
         unnest(cast(
-          :request_command_id
+          :request_name
           as text[]
         )),
         unnest(cast(
@@ -88,7 +88,7 @@ with
         scope_key,
         contract_key,
         fingerprint,
-        command_id,
+        name,
         idempotency_key,
         payload,
         rank,
@@ -131,7 +131,7 @@ with
       contract_key,
       work_id,
       fingerprint,
-      command_id,
+      contract_name,
       idempotency_key,
       payload,
       headers
@@ -142,7 +142,7 @@ with
       given.contract_key,
       given.work_id,
       given.fingerprint,
-      given.command_id,
+      given.name,
       given.idempotency_key,
       given.payload,
       cast(given.headers as text[])
@@ -274,11 +274,8 @@ ROLLBACK TO SAVEPOINT durable_enqueue;
 select
   request.work_id,
   used.is_disabled,
-  coalesce(by_command.work_id, by_key.work_id) as known_id,
-  (
-    coalesce(by_command.work_id, by_key.work_id) = by_key.work_id
-    and by_key.fingerprint = request.fingerprint
-  ) as is_repeated,
+  by_key.work_id as known_id,
+  (by_key.fingerprint = request.fingerprint) as is_repeated,
   coalesce(
     (
       select case
@@ -316,7 +313,7 @@ from rows from (
     as bigint[]
   )),
   unnest(cast(
-    :request_command_id
+    :request_name
     as text[]
   )),
   unnest(cast(
@@ -334,7 +331,7 @@ from rows from (
 ) as request (
   work_id,
   scope_key,
-  command_id,
+  name,
   idempotency_key,
   fingerprint,
   deadline_at
@@ -351,18 +348,8 @@ from rows from (
     from durable.work
     where (
       durable.work.scope_key = request.scope_key
-      and durable.work.command_id between request.command_id and request.command_id
-    )
-    order by durable.work.command_id
-    fetch next 1 rows only
-  ) as by_command
-    on true
-  left outer join lateral (
-    select durable.work.work_id, durable.work.fingerprint, durable.work.final_state
-    from durable.work
-    where (
-      durable.work.scope_key = request.scope_key
       and durable.work.idempotency_key between request.idempotency_key and request.idempotency_key
+      and durable.work.contract_name = request.name
     )
     order by durable.work.idempotency_key
     fetch next 1 rows only

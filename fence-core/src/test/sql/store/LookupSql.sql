@@ -77,13 +77,13 @@ where (
     where (
       durable.work.scope_key = :scope_key
       and durable.work.idempotency_key between :key and :key
+      and durable.work.contract_name = :contract
     )
     order by durable.work.idempotency_key
     fetch next 1 rows only
   )
   and durable.work.idempotency_key between :key and :key
   and durable.work_state.idempotency_key between :key and :key
-  and durable.contract.name = :contract
 );
 
 -- LookupSql.BY_KEY[2]

@@ -10,24 +10,14 @@ update durable.worker
 set
   stopped_at = pg_catalog.clock_timestamp(),
   idle_until = null
-where (
-  durable.worker.worker_id = cast(:worker_id as uuid)
-  and durable.worker.incarnation = cast(:incarnation as uuid)
-);
+where durable.worker.worker_id = cast(:worker_id as uuid);
 
 -- WorkerSql.LISTEN[0]: WakeSql.LISTEN
 
 -- WorkerSql.REPORT[0]
-insert into durable.worker (
-  worker_id,
-  incarnation,
-  display_name,
-  epoch,
-  idle_until
-)
+insert into durable.worker (worker_id, display_name, epoch, idle_until)
 select
   cast(:worker_id as uuid),
-  cast(:incarnation as uuid),
   :display_name,
   cast(:epoch as uuid),
   case
@@ -46,25 +36,8 @@ where (
 on conflict (worker_id)
 do update
 set
-  incarnation = excluded.incarnation,
-  display_name = excluded.display_name,
-  epoch = excluded.epoch,
-  started_at = case
-    when durable.worker.incarnation = excluded.incarnation then durable.worker.started_at
-    else pg_catalog.clock_timestamp()
-  end,
   heartbeat_at = pg_catalog.clock_timestamp(),
-  idle_until = excluded.idle_until,
-  drain_requested_at = case
-    when durable.worker.incarnation = excluded.incarnation then durable.worker.drain_requested_at
-    else null
-  end,
-  stopped_at = null
-where (
-  durable.worker.incarnation = excluded.incarnation
-  or durable.worker.stopped_at is not null
-  or (durable.worker.heartbeat_at + :life_micros * interval '1 microsecond') <= pg_catalog.clock_timestamp()
-)
+  idle_until = excluded.idle_until
 returning (durable.worker.drain_requested_at is not null) as drains;
 
 -- WorkerSql.UNLISTEN[0]: WakeSql.UNLISTEN

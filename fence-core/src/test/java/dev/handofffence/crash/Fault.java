@@ -52,12 +52,8 @@ enum Fault {
     @Override
     List<Change> changes() {
       return List.of(
-          new Change(
-              "dispatch/SettleSql",
-              "IS_LEASED.and(ROW.LEASE_OWNER.eq(param(\"owner\", SQLDataType.UUID)))",
-              "IS_LEASED"),
-          new Change(
-              "dispatch/SettleSql", ".and(ROW.LEASE_GENERATION.eq(works(GENERATIONS)))", ""));
+          new Change("dispatch/SettleSql", "LeaseBatch.isOwned(ROW)", "IS_LEASED"),
+          new Change("dispatch/LeaseBatch", ".and(row.LEASE_GENERATION.eq(generation))", ""));
     }
   },
 
@@ -74,9 +70,9 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "dispatch/TransitionSql",
-              "isInDoubt.and(isReconciled.or(isManual))",
-              "isManual.and(isReconciled)"));
+              "dispatch/TransitionRules",
+              "ambiguous.and(reconciled.or(manual))",
+              "manual.and(reconciled)"));
     }
   },
 
@@ -139,9 +135,9 @@ enum Fault {
     List<Change> changes() {
       return List.of(
           new Change(
-              "dispatch/TransitionSql",
-              ".when(isInDoubt, to(",
-              ".when(isInDoubt.andNot(isCanceled), to("));
+              "dispatch/TransitionRules",
+              ".when(ambiguous, suspend(",
+              ".when(ambiguous.andNot(canceled), suspend("));
     }
   },
 
@@ -162,7 +158,7 @@ enum Fault {
               "when(!expected.epoch().equals(store.activeEpoch()), Problem.EPOCH_MISMATCH)",
               "Optional.empty()"),
           new Change("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
-          new Change("dispatch/PollSql", ".and(place.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
+          new Change("dispatch/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
           new Change("dispatch/ClaimSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
     }
   },
@@ -186,8 +182,8 @@ enum Fault {
               ".set(PERMIT.STATE, inline(PermitState.applied))"),
           new Change(
               "dispatch/LateSql",
-              ".and(told.eq(inline(PermitState.no_effect.getLiteral())))",
-              ".and(told.eq(inline(PermitState.applied.getLiteral())))"));
+              ".and(REPORTED_STATE.eq(inline(PermitState.no_effect.getLiteral())))",
+              ".and(REPORTED_STATE.eq(inline(PermitState.applied.getLiteral())))"));
     }
   },
 

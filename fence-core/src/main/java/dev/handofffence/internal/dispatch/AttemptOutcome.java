@@ -2,7 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import org.jspecify.annotations.Nullable;
 
-/** Report of a worker about the end of its claim. */
+/** The outcome that a worker reports for a claim. */
 public final class AttemptOutcome {
 
   private final Claim claim;
@@ -11,10 +11,10 @@ public final class AttemptOutcome {
   private final byte @Nullable [] result;
 
   /**
-   * Keeps the values.
+   * Creates an outcome.
    *
-   * @param code for the history; null for a success
-   * @param result of a success; null when the contract has none, and for every other exit
+   * @param code the code to record in the history; null for a success
+   * @param result the encoded result of a success, or null
    */
   public AttemptOutcome(Claim claim, Exit exit, @Nullable String code, byte @Nullable [] result) {
     this.claim = claim;
@@ -23,12 +23,11 @@ public final class AttemptOutcome {
     this.result = result;
   }
 
-  /** Returns the report that the effect happened. */
   public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
     return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result);
   }
 
-  /** Returns the report of any other exit. */
+  /** Creates an outcome other than success. */
   public static AttemptOutcome of(Claim claim, Exit exit, String code) {
     return new AttemptOutcome(claim, exit, code, null);
   }

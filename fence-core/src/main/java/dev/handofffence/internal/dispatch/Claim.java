@@ -1,23 +1,20 @@
 package dev.handofffence.internal.dispatch;
 
-import java.util.Objects;
 import java.util.UUID;
 
 /**
- * One lease of a Work, named exactly: what its holder proves with everything that it writes. The
- * epoch is that of the runtime.
+ * The identity of one lease, which every write by its owner must match.
  *
- * @param scopeKey the key of the scope, computed once
- * @param leaseGeneration the fencing token: grows with every claim of the Work
- * @param attempt number of the attempt; one that does not count is given out again
+ * @param leaseGeneration the fencing token, incremented by every claim of the job
+ * @param attempt the attempt number; reused after an attempt that does not count
  */
 public record Claim(
-    String scope, long scopeKey, UUID workId, int leaseGeneration, int attempt, UUID leaseOwner) {
+    String scope, long scopeKey, UUID workId, int leaseGeneration, int attempt, UUID leaseOwner)
+    implements LeaseKey {
 
-  /** Refuses missing values. */
-  public Claim {
-    Objects.requireNonNull(scope, "scope");
-    Objects.requireNonNull(workId, "workId");
-    Objects.requireNonNull(leaseOwner, "leaseOwner");
+  /** Omits the scope, which may identify a customer. */
+  @Override
+  public String toString() {
+    return "Claim[workId=" + workId + ", leaseGeneration=" + leaseGeneration + "]";
   }
 }

@@ -6,9 +6,10 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
+import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.inArray;
+import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.any;
-import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
@@ -22,12 +23,14 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.tables.Dispatch;
-import dev.handofffence.internal.sql.GivenRows;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
@@ -39,35 +42,44 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Takes Work of some lanes: claim and permit in one statement.
+ * Claims jobs and inserts their permits in one statement.
  *
- * <p>It locks dispatch rows, passes over locked ones and waits for nothing, so it may judge the
- * time in the statement that locks. It writes by place, unlike all others: a row that changed in
- * the last moment stays ready and is taken next time.
- *
- * <p>A row whose last moment has passed is left to {@link LostLeases}.
+ * <p>The statement skips locked rows and never waits, so it can evaluate the time while locking. It
+ * updates by {@code ctid}: a concurrently changed row stays ready for the next claim. Jobs that
+ * missed a deadline are left to {@link LostLeases}.
  */
 final class ClaimSql {
 
-  private static final Param<Long[]> CONTRACTS = GivenRows.array("contracts", SQLDataType.BIGINT);
-  private static final Param<Long[]> LANE_SCOPES =
-      GivenRows.array("lane_scopes", SQLDataType.BIGINT);
-  private static final Param<Short[]> RANKS = GivenRows.array("ranks", SQLDataType.SMALLINT);
-  private static final Param<Double[]> REACHED = GivenRows.array("reached", SQLDataType.DOUBLE);
-  private static final GivenRows LANES =
-      GivenRows.of("lane", CONTRACTS, LANE_SCOPES, RANKS, REACHED);
+  private static final ArrayColumn<PartitionCursor, Long> CONTRACT_KEY =
+      ArrayColumn.of("part", "contract_key", SQLDataType.BIGINT, c -> c.partition().contractKey());
+  private static final ArrayColumn<PartitionCursor, Long> SCOPE_KEY =
+      ArrayColumn.of("part", "scope_key", SQLDataType.BIGINT, c -> c.partition().scopeKey());
+  private static final ArrayColumn<PartitionCursor, Short> RANK =
+      ArrayColumn.of("part", "rank", SQLDataType.SMALLINT, c -> c.partition().rank());
+  private static final ArrayColumn<PartitionCursor, Double> START =
+      ArrayColumn.of("part", "start", SQLDataType.DOUBLE, PartitionCursor::seconds);
 
-  private static final Field<UUID> OWNER = param("owner", SQLDataType.UUID);
+  static final ArrayTable<PartitionCursor> PARTITIONS =
+      new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, START));
+  static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
+  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+  static final Param<Integer> PARTITION_LIMIT = param("partition_limit", SQLDataType.INTEGER);
+  static final Param<Long[]> UNCACHED_SCOPES = param("uncached_scopes", SQLDataType.BIGINT.array());
+
+  static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
+  static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
+  static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
+
   private static final Field<Instant> NOW = SessionSettings.clock();
+  private static final CommonTableExpression<?> LEASED = lease();
 
-  /** Names of scopes that this process does not know yet. */
-  static final Statement NAMES =
+  /** Reads the ids of scopes that are not cached yet. */
+  static final Statement SCOPE_IDS =
       Statement.ofRows(
           select(SCOPE.SCOPE_KEY, SCOPE.SCOPE_ID)
               .from(SCOPE)
-              .where(SCOPE.SCOPE_KEY.eq(any(param("unnamed", SQLDataType.BIGINT.array())))));
+              .where(SCOPE.SCOPE_KEY.eq(any(UNCACHED_SCOPES))));
 
-  /** Its columns are read in this order by {@link Leases}. */
   static final Statement CLAIM = claim();
 
   private ClaimSql() {}
@@ -78,10 +90,10 @@ final class ClaimSql {
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(leased(DISPATCH.SCOPE_KEY)))
             .and(WORK.WORK_ID.eq(leased(DISPATCH.WORK_ID)))
-            .offset(inline(0)) // keeps it a look-up by key for each row
-            .asTable("accepted");
+            .offset(inline(0)) // forces one index lookup per row
+            .asTable("job");
     return Statement.ofRows(
-        with(lease(), grant())
+        with(LEASED, grant())
             .select(
                 leased(DISPATCH.SCOPE_KEY),
                 leased(DISPATCH.WORK_ID),
@@ -89,14 +101,16 @@ final class ClaimSql {
                 leased(DISPATCH.ATTEMPT),
                 leased(DISPATCH.CONTRACT_KEY),
                 leased(DISPATCH.RANK),
-                Times.seconds(leased(DISPATCH.DUE_AT)),
-                Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT)),
-                column("accepted", WORK.PAYLOAD),
-                column("accepted", WORK.FINGERPRINT),
-                column("accepted", WORK.IDEMPOTENCY_KEY),
-                column("accepted", WORK.HEADERS),
-                Times.secondsBetween(leased(DISPATCH.DUE_AT), leased(DISPATCH.LEASED_AT)))
-            .from(cte("leased"), lateral(work)));
+                Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
+                Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
+                    .as(LEASE_SECONDS),
+                column(work, WORK.PAYLOAD),
+                column(work, WORK.FINGERPRINT),
+                column(work, WORK.IDEMPOTENCY_KEY),
+                column(work, WORK.HEADERS),
+                Times.secondsBetween(leased(DISPATCH.DUE_AT), leased(DISPATCH.LEASED_AT))
+                    .as(WAIT_SECONDS))
+            .from(LEASED, lateral(work)));
   }
 
   private static CommonTableExpression<?> lease() {
@@ -113,10 +127,10 @@ final class ClaimSql {
                     DISPATCH.LEASE_EXPIRES_AT,
                     least(Times.plus(NOW, CONTRACT.LEASE_DURATION), DISPATCH.DEADLINE_AT))
                 .from(CONTRACT)
-                .where("{0}.ctid = any (array ({1}))", DISPATCH, found())
+                .where(inArray(ctid(DISPATCH), lockDueRows()))
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
-                // Once more: the server may stand still between the locks and the first claim.
-                .and(mayBegin(DISPATCH))
+                // Checked again, because the server may stall between locking and updating.
+                .and(mayStart(DISPATCH))
                 .returning(
                     DISPATCH.SCOPE_KEY,
                     DISPATCH.WORK_ID,
@@ -131,34 +145,35 @@ final class ClaimSql {
                     DISPATCH.LEASE_OWNER));
   }
 
-  /** The places of the first rows of each lane, locked. */
-  private static Select<Record1<Object>> found() {
+  /** Locks the first due rows of each partition and returns their ctids. */
+  private static Select<Record1<Object>> lockDueRows() {
     Dispatch r = DISPATCH.as("r");
-    Field<Object> at = field("{0}.ctid", SQLDataType.OTHER, r);
-    Table<?> ofLane =
-        select(at.as("at"))
+    Field<Object> rowId = ctid(r).as("row_id");
+    Table<?> due =
+        select(rowId)
             .from(r)
             .where(r.STATE.eq(inline(DispatchState.ready)))
             .and(r.EPOCH_NO.eq(StoreSql.epochNo()))
-            .and(r.CONTRACT_KEY.eq(LANES.column(CONTRACTS)))
-            .and(r.SCOPE_KEY.eq(LANES.column(LANE_SCOPES)))
-            .and(r.RANK.eq(LANES.column(RANKS)))
-            .and(r.DUE_AT.ge(Times.since1970(LANES.column(REACHED))))
+            .and(r.CONTRACT_KEY.eq(CONTRACT_KEY.field()))
+            .and(r.SCOPE_KEY.eq(SCOPE_KEY.field()))
+            .and(r.RANK.eq(RANK.field()))
+            .and(r.DUE_AT.ge(Times.since1970(START.field())))
             .and(r.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
-            .and(mayBegin(r))
+            .and(mayStart(r))
             .orderBy(r.DUE_AT)
-            .limit(param("most_of_a_lane", SQLDataType.INTEGER))
+            .limit(PARTITION_LIMIT)
             .forUpdate()
             .skipLocked()
             .asTable("r");
-    return select(field(name("r", "at"), SQLDataType.OTHER))
-        .from(LANES.table(), lateral(ofLane))
-        .limit(param("places", SQLDataType.INTEGER));
+    return select(column(due, rowId)).from(PARTITIONS.table(), lateral(due)).limit(LIMIT);
   }
 
-  private static Condition mayBegin(Dispatch row) {
-    return condition(
-        "({0} <= {1}) is not true", least(row.DEADLINE_AT, row.START_DEADLINE_AT), NOW);
+  private static Condition mayStart(Dispatch row) {
+    return isNotTrue(least(row.DEADLINE_AT, row.START_DEADLINE_AT).le(NOW));
+  }
+
+  private static Field<Object> ctid(Dispatch row) {
+    return field("{0}.ctid", SQLDataType.OTHER, row);
   }
 
   private static CommonTableExpression<?> grant() {
@@ -182,11 +197,11 @@ final class ClaimSql {
                             leased(DISPATCH.EPOCH_NO),
                             leased(DISPATCH.WORK_ID),
                             leased(DISPATCH.LEASE_OWNER))
-                        .from(cte("leased")))
+                        .from(LEASED))
                 .returning(PERMIT.WORK_ID));
   }
 
   private static <T> Field<T> leased(Field<T> column) {
-    return column("leased", column);
+    return column(LEASED, column);
   }
 }

@@ -2,7 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import java.util.Map;
 
-/** A Work that this worker may run now: its permit is committed. */
+/** A job that this worker may run, because its permit is committed. */
 public final class ClaimedWork {
 
   private final Claim claim;
@@ -40,24 +40,23 @@ public final class ClaimedWork {
     return claim;
   }
 
-  /** Returns the lane that it was taken from: the same object that was given to the take. */
+  /** Returns the partition instance that was passed to {@link Leases#claim}. */
   public Partition partition() {
     return partition;
   }
 
-  /** Returns when it was due, in microseconds since 1970 by the store's clock. */
+  /** Returns the due time in microseconds since 1970, by the database clock. */
   public long dueAt() {
     return dueAt;
   }
 
-  /** Returns how long it was due when it was taken. */
+  /** Returns the time between the due time and the claim. */
   public long waitedNanos() {
     return waitedNanos;
   }
 
   /**
-   * Returns how long the lease was good for when the server answered. It never outlives the
-   * deadline. Count it from before the take was sent.
+   * Returns the lease duration, capped by the deadline. Measure it from before the claim was sent.
    */
   public long leaseNanos() {
     return leaseNanos;
@@ -68,7 +67,7 @@ public final class ClaimedWork {
     return payload;
   }
 
-  /** Returns the idempotency key that it was accepted with. */
+  /** Returns the idempotency key. */
   public String key() {
     return key;
   }
@@ -77,7 +76,7 @@ public final class ClaimedWork {
     return headers;
   }
 
-  /** Returns the fingerprint that it was accepted with; not a copy. */
+  /** Returns the request fingerprint; not a copy. */
   public byte[] fingerprint() {
     return fingerprint;
   }

@@ -4,9 +4,9 @@ import dev.handofffence.ProviderSafety;
 import java.time.Duration;
 
 /**
- * Contract that a Work was accepted with, as far as a worker needs it.
+ * The contract settings that a job was enqueued with, as needed by a worker.
  *
- * @param key of the row in {@code durable.contract}, which never changes
+ * @param key the primary key in {@code durable.contract}
  */
 public record ContractRow(
     long key,

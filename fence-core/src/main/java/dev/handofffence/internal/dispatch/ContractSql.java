@@ -6,10 +6,13 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Statement;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** Reads contracts by their keys. */
 final class ContractSql {
+
+  static final Param<Long[]> KEYS = param("contract_keys", SQLDataType.BIGINT.array());
 
   static final Statement READ =
       Statement.ofRows(
@@ -22,9 +25,7 @@ final class ContractSql {
                   CONTRACT.PROVIDER_SAFETY,
                   CONTRACT.LEASE_DURATION)
               .from(CONTRACT)
-              .where(
-                  CONTRACT.CONTRACT_KEY.eq(
-                      any(param("contract_keys", SQLDataType.BIGINT.array())))));
+              .where(CONTRACT.CONTRACT_KEY.eq(any(KEYS))));
 
   private ContractSql() {}
 }

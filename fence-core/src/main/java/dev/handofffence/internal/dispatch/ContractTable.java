@@ -15,28 +15,25 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The rows of {@code durable.contract} that this process has read. They never change, so each is
- * read once. Thread-safe.
- */
+/** A thread-safe cache of the immutable rows of {@code durable.contract}. */
 public final class ContractTable {
 
   private static final Script READ = Script.of(ContractSql.READ);
 
   private final Map<Long, ContractRow> rows = new ConcurrentHashMap<>();
 
-  /** Returns a contract that was read before; null when it was not. */
+  /** Returns a cached contract, or null if it has not been read. */
   public @Nullable ContractRow find(long key) {
     return rows.get(key);
   }
 
-  /** Reads those of the contracts that were not read before. Any login of the library may. */
+  /** Reads the contracts that are not cached yet. Works with any of the service roles. */
   public void read(Connection connection, Collection<Long> keys) throws SQLException {
     long[] unknown =
         keys.stream().mapToLong(Long::longValue).filter(key -> !rows.containsKey(key)).toArray();
     if (unknown.length > 0) {
-      Binds binds = new Binds().set("contract_keys", unknown);
-      for (Row row : new RoundTrip().add(READ, binds).send(connection, null).get(0)) {
+      Binds binds = new Binds().set(ContractSql.KEYS, unknown);
+      for (Row row : new RoundTrip().add(READ, binds).send(connection, null).of(ContractSql.READ)) {
         ContractRow contract = contract(row);
         rows.put(contract.key(), contract);
       }

@@ -1,15 +1,15 @@
 package dev.handofffence.internal.dispatch;
 
-/** Decision of a person or a reconciler about a Work that no worker runs (protocol section 7). */
+/** An operator's or reconciler's decision about a job that is not running (protocol section 7). */
 public enum Decision {
-  /** No effect any more. */
+  /** The job must not be attempted again. */
   CANCELED,
-  /** The effect that was in doubt happened. */
+  /** The ambiguous effect happened. */
   APPLIED,
-  /** It did not happen, and cannot any more. */
+  /** The ambiguous effect did not happen and can no longer happen. */
   NOT_APPLIED,
-  /** One more attempt, at once. */
+  /** The job gets another attempt immediately. */
   RETRIED,
-  /** Go on: what held the Work up is gone. */
+  /** The cause of the suspension has been removed. */
   RELEASED
 }

@@ -1,6 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -16,82 +19,85 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where there is something to do, in every scope: read with the dispatcher's login, which sees
- * neither payloads nor names. For one thread.
+ * Polls all scopes for due jobs, using the dispatcher role, which cannot read payloads or scope
+ * ids. Not thread-safe.
  */
 public final class DispatchPoller {
 
-  private static final int MOST_LANES = 1_000;
+  private static final int MAX_PARTITIONS = 1_000;
   private static final Partition END =
       new Partition(Long.MAX_VALUE, Long.MAX_VALUE, Short.MAX_VALUE);
 
-  private static final Script LOOK = Script.of(StoreSql.READ, PollSql.ENTER, PollSql.LOOK);
+  private static final Script POLL = Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL);
   private static final Script OVERDUE = Script.of(PollSql.ENTER, PollSql.OVERDUE);
 
   private final StoreIdentity store;
   private final ContractTable contracts;
-  private final Predicate<ContractRow> isOurs;
+  private final Predicate<ContractRow> isSupported;
 
-  private final Set<Long> ours = new HashSet<>();
-  private final Set<Long> others = new HashSet<>();
+  private final Set<Long> supported = new HashSet<>();
+  private final Set<Long> unsupported = new HashSet<>();
 
-  /** Where the next look goes on: it goes backwards. */
+  /** The partition after which the next backward scan resumes. */
   private Partition cursor = END;
 
   /**
-   * Makes one that has not looked yet.
+   * Creates a poller.
    *
-   * @param contracts keeps what is read about contracts: {@link ContractTable#find} knows the
-   *     contract of every lane that a look returns
-   * @param isOurs whether this worker can run Work of a contract; asked once for each
+   * @param contracts a cache that receives the contract of every returned partition
+   * @param isSupported whether this worker can run a contract; called once per contract
    */
   public DispatchPoller(
-      StoreIdentity store, ContractTable contracts, Predicate<ContractRow> isOurs) {
+      StoreIdentity store, ContractTable contracts, Predicate<ContractRow> isSupported) {
     this.store = store;
     this.contracts = contracts;
-    this.isOurs = isOurs;
+    this.isSupported = isSupported;
   }
 
   /**
-   * Looks for lanes with Work for this worker, up to 1,000 at a time.
+   * Scans up to 1,000 partitions for jobs that this worker can run.
    *
-   * @throws dev.handofffence.internal.jdbc.UnusableStoreException when store, schema or epoch are
-   *     not ours
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store, schema or epoch
+   *     does not match
    */
   public PollResult poll(Connection dispatcher) throws SQLException {
-    Rows lanes = lanes(dispatcher);
-    while (learn(dispatcher, lanes)) {
-      lanes = lanes(dispatcher);
+    Rows partitions = scan(dispatcher);
+    while (loadNewContracts(dispatcher, partitions)) {
+      partitions = scan(dispatcher);
     }
-    boolean isComplete = lanes.size() < MOST_LANES;
-    cursor = isComplete ? END : last(lanes);
-    return found(lanes, isComplete);
+    boolean isComplete = partitions.size() < MAX_PARTITIONS;
+    cursor = isComplete ? END : last(partitions);
+    return toResult(partitions, isComplete);
   }
 
-  private Rows lanes(Connection dispatcher) throws SQLException {
+  private Rows scan(Connection dispatcher) throws SQLException {
     Binds binds =
         StoreSql.bind(new Binds(), store)
-            .set("after_contract", cursor.contractKey())
-            .set("after_scope", cursor.scopeKey())
-            .set("after_rank", (int) cursor.rank())
-            .set("ours", ours.stream().mapToLong(Long::longValue).toArray())
-            .set("most", MOST_LANES);
-    List<Rows> answer = new RoundTrip().add(LOOK, binds).executePrepared(dispatcher);
-    StoreCheck.require(StoreSql.store(answer.get(0)), store);
-    return answer.get(1);
+            .set(PollSql.AFTER_CONTRACT, cursor.contractKey())
+            .set(PollSql.AFTER_SCOPE, cursor.scopeKey())
+            .set(PollSql.AFTER_RANK, (int) cursor.rank())
+            .set(
+                PollSql.SUPPORTED_CONTRACTS,
+                supported.stream().mapToLong(Long::longValue).toArray())
+            .set(PollSql.LIMIT, MAX_PARTITIONS);
+    Results results = new RoundTrip().add(POLL, binds).executePrepared(dispatcher);
+    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    return results.of(PollSql.POLL);
   }
 
-  /** Whether one of the contracts, unknown until now, is ours: its lanes were jumped over. */
-  private boolean learn(Connection dispatcher, Rows lanes) throws SQLException {
+  /**
+   * Returns true if a new contract is supported. The scan skipped its partitions and must be
+   * repeated.
+   */
+  private boolean loadNewContracts(Connection dispatcher, Rows partitions) throws SQLException {
     Set<Long> unknown = new HashSet<>();
-    for (Row lane : lanes) {
-      long contract = lane.get(PollSql.CONTRACT_KEY);
-      if (!ours.contains(contract) && !others.contains(contract)) {
+    for (Row partition : partitions) {
+      long contract = partition.get(PollSql.CONTRACT_KEY);
+      if (!supported.contains(contract) && !unsupported.contains(contract)) {
         unknown.add(contract);
       }
     }
@@ -99,30 +105,30 @@ public final class DispatchPoller {
       return false;
     }
     contracts.read(dispatcher, unknown);
-    boolean foundOurs = false;
+    boolean anySupported = false;
     for (long key : unknown) {
-      boolean isNewOurs = isOurs.test(Objects.requireNonNull(contracts.find(key)));
-      (isNewOurs ? ours : others).add(key);
-      foundOurs |= isNewOurs;
+      boolean canRun = isSupported.test(Objects.requireNonNull(contracts.find(key)));
+      (canRun ? supported : unsupported).add(key);
+      anySupported |= canRun;
     }
-    return foundOurs;
+    return anySupported;
   }
 
-  private static Partition last(Rows lanes) {
-    Row last = lanes.get(lanes.size() - 1);
-    return last.get(PollSql.IS_OURS)
-        ? lane(last)
+  private static Partition last(Rows partitions) {
+    Row last = partitions.get(partitions.size() - 1);
+    return last.get(PollSql.SUPPORTED)
+        ? partition(last)
         : new Partition(last.get(PollSql.CONTRACT_KEY), Long.MIN_VALUE, (short) 0);
   }
 
-  private static PollResult found(Rows rows, boolean isComplete) {
+  private static PollResult toResult(Rows rows, boolean isComplete) {
     List<Partition> due = new ArrayList<>();
     double next = Double.POSITIVE_INFINITY;
     for (Row row : rows) {
       double wait = row.get(PollSql.DUE_IN);
-      if (row.get(PollSql.IS_OURS)) {
+      if (row.get(PollSql.SUPPORTED)) {
         if (wait <= 0) {
-          due.add(lane(row));
+          due.add(partition(row));
         } else {
           next = Math.min(next, wait);
         }
@@ -135,24 +141,23 @@ public final class DispatchPoller {
     return Double.isInfinite(seconds) ? null : Duration.ofNanos((long) (seconds * 1e9));
   }
 
-  private static Partition lane(Row row) {
+  private static Partition partition(Row row) {
     return new Partition(
         row.get(PollSql.CONTRACT_KEY), row.get(PollSql.SCOPE_KEY), row.get(PollSql.RANK));
   }
 
-  /**
-   * Returns leases of the active epoch that have ended, and Work whose last moment has passed
-   * before it was taken. Hand them to {@link LostLeases}.
-   */
+  /** Returns the overdue jobs of the active epoch, for {@link LostLeases} to recover. */
   public List<LostLease> overdue(Connection dispatcher, int limit) throws SQLException {
-    Binds binds = StoreSql.bind(new Binds(), store).set("most", limit);
+    Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
     return new RoundTrip()
         .add(OVERDUE, binds)
         .executePrepared(dispatcher)
-        .get(0)
+        .of(PollSql.OVERDUE)
         .map(
             row ->
                 new LostLease(
-                    row.get(0, Long.class), row.get(1, UUID.class), row.get(2, Integer.class)));
+                    row.get(DISPATCH_QUEUE.SCOPE_KEY),
+                    row.get(DISPATCH_QUEUE.WORK_ID),
+                    row.get(DISPATCH_QUEUE.LEASE_GENERATION)));
   }
 }

@@ -1,32 +1,23 @@
 package dev.handofffence.internal.dispatch;
 
-import java.util.Locale;
-
-/** How a claim ended (protocol section 5). */
+/** The outcome of a claim (protocol section 5). The lowercase names are used in SQL. */
 public enum Exit {
   /** The effect happened. */
   SUCCEEDED,
-  /** The executor says that nothing was sent, and that another attempt makes sense. */
+  /** Nothing was sent, and the executor requests a retry. */
   RETRY,
-  /** The executor says that nothing was sent and nothing will be. */
+  /** Nothing was sent, and the failure is permanent. */
   NO_EFFECT,
-  /** Permitted and never begun, for want of a place: runs as soon as possible, costs no attempt. */
+  /** No slot was free. The job is due again immediately and uses no attempt. */
   CLAIM_RELEASED,
-  /** Permitted and not begun, since an earlier attempt still runs here: a pause, no attempt. */
+  /** An earlier attempt still runs in this worker. The job is delayed and uses no attempt. */
   POSTPONED,
-  /** The payload cannot be read or the executor not built here: others may try, no attempt. */
+  /** This worker cannot decode the payload or create the executor. Uses no attempt. */
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,
-  /** The lease ended without a report: as unknown, but costs no attempt, up to a hundred times. */
+  /** The lease expired. Ambiguous like {@link #UNKNOWN}, but the first 100 use no attempt. */
   LOST,
-  /** Never permitted: the deadline or the last moment to begin passed while it was ready. */
-  EXPIRED;
-
-  private final String text = name().toLowerCase(Locale.ROOT);
-
-  /** Returns how SQL calls it. */
-  String text() {
-    return text;
-  }
+  /** The deadline or the maximum age passed while the job was ready. */
+  EXPIRED
 }

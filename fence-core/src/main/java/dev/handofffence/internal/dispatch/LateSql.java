@@ -5,7 +5,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -26,91 +26,91 @@ import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Keeps a report whose claim is no longer current. It changes nothing but the history, and the
- * claim's own permit, when that was unresolved and the report says that nothing was sent.
+ * Records an outcome whose claim is no longer current. It adds a history event, and resolves the
+ * claim's permit if the outcome says that nothing was sent. The job's state does not change.
  *
- * <p>A report that was recorded before, and whose answer was lost, is known by what it left on the
- * permit. It is answered, and not recorded again.
+ * <p>An outcome that is resent after a lost response is recognized by its permit and not recorded
+ * twice.
  */
 final class LateSql {
 
-  static final String SCOPE_KEY = "scope_key";
-  static final String WORK_ID = "work_id";
-  static final String GENERATION = "generation";
-  static final String OWNER = "owner";
+  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
 
-  /** Empty for a success, which has none. */
-  static final String CODE = "code";
+  /** Empty for a success. */
+  static final Param<String> REPORTED_CODE = param("code", SQLDataType.VARCHAR);
 
-  /** The state that the report gives its permit. */
-  static final String TOLD = "told";
+  /** The permit state that corresponds to the outcome. */
+  static final Param<String> REPORTED_STATE = param("permit_state", SQLDataType.VARCHAR);
 
-  private static final Field<Long> SCOPE = param(SCOPE_KEY, SQLDataType.BIGINT);
-  private static final Field<UUID> WORK_KEY = param(WORK_ID, SQLDataType.UUID);
-  private static final Field<String> REPORTED_CODE = param(CODE, SQLDataType.VARCHAR);
-  private static final Field<Boolean> IS_REPEATED = field(name("is_repeated"), SQLDataType.BOOLEAN);
+  static final Field<Boolean> IS_DUPLICATE = named("is_duplicate", SQLDataType.BOOLEAN);
+  static final Field<String> STATE = named("state", SQLDataType.VARCHAR);
 
-  /**
-   * Returns whether the report was recorded before, and the state of the Work. No permit: no row.
-   */
-  static final Statement KEEP = keep();
+  private static final Field<Boolean> IS_CLEARED = named("is_cleared", SQLDataType.BOOLEAN);
+  private static final CommonTableExpression<?> OWN_PERMIT = permit();
+
+  /** Returns {@link #IS_DUPLICATE} and {@link #STATE}, or no row if the permit does not exist. */
+  static final Statement QUARANTINE = quarantine();
 
   private LateSql() {}
 
-  private static Statement keep() {
-    Field<String> ofDispatch =
+  private static Statement quarantine() {
+    Field<String> dispatchState =
         field(
             select(DISPATCH.STATE.cast(SQLDataType.VARCHAR))
                 .from(DISPATCH)
-                .where(DISPATCH.SCOPE_KEY.eq(SCOPE))
-                .and(DISPATCH.WORK_ID.eq(WORK_KEY)));
-    Field<String> ofWork =
+                .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(DISPATCH.WORK_ID.eq(WORK_ID)));
+    Field<String> finalState =
         field(
             select(WORK.FINAL_STATE.cast(SQLDataType.VARCHAR))
                 .from(WORK)
-                .where(WORK.SCOPE_KEY.eq(SCOPE))
-                .and(WORK.WORK_ID.eq(WORK_KEY)));
+                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(WORK.WORK_ID.eq(WORK_ID)));
     return Statement.ofRows(
-        with(permit(), settle(), record())
+        with(OWN_PERMIT, settle(), record())
             .select(
-                column("own", IS_REPEATED),
-                coalesce(ofDispatch, ofWork, inline(TransitionSql.SUCCEEDED)))
-            .from(cte("own")));
+                column(OWN_PERMIT, IS_DUPLICATE),
+                coalesce(dispatchState, finalState, inline(TransitionSql.SUCCEEDED)).as(STATE))
+            .from(OWN_PERMIT));
   }
 
-  /** Locks nothing: only a handoff locks a permit without writing it, which proves its commit. */
+  /** Takes no lock: a permit's last locker is the evidence that a handoff committed. */
   private static CommonTableExpression<?> permit() {
-    Field<String> told = param(TOLD, SQLDataType.VARCHAR);
-    Condition isRepeated =
+
+    Condition isDuplicate =
         PERMIT
             .STATE
             .cast(SQLDataType.VARCHAR)
-            .eq(told)
+            .eq(REPORTED_STATE)
             .and(coalesce(PERMIT.CODE, inline("")).eq(REPORTED_CODE))
             .or(
-                told.eq(inline(PermitState.applied.getLiteral()))
+                REPORTED_STATE
+                    .eq(inline(PermitState.applied.getLiteral()))
                     .and(
                         coalesce(PERMIT.CODE, inline(""))
-                            .eq(inline(TransitionSql.SUCCEEDED_TOO_LATE))));
+                            .eq(inline(TransitionRules.SUCCEEDED_AFTER_DEADLINE))));
     Condition isCleared =
         PERMIT
             .STATE
             .eq(inline(PermitState.unresolved))
-            .and(told.eq(inline(PermitState.no_effect.getLiteral())));
-    return name("own")
+            .and(REPORTED_STATE.eq(inline(PermitState.no_effect.getLiteral())));
+    return name("own_permit")
         .asMaterialized(
             select(
                     PERMIT.LEASE_GENERATION,
-                    field(isRepeated).as(IS_REPEATED),
-                    field(isCleared).as("is_cleared"))
+                    field(isDuplicate).as(IS_DUPLICATE),
+                    field(isCleared).as(IS_CLEARED))
                 .from(PERMIT)
-                .where(PERMIT.SCOPE_KEY.eq(SCOPE))
-                .and(PERMIT.WORK_ID.eq(WORK_KEY))
-                .and(PERMIT.LEASE_GENERATION.eq(param(GENERATION, SQLDataType.INTEGER)))
-                .and(PERMIT.LEASE_OWNER.eq(param(OWNER, SQLDataType.UUID)))
+                .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(PERMIT.WORK_ID.eq(WORK_ID))
+                .and(PERMIT.LEASE_GENERATION.eq(GENERATION))
+                .and(PERMIT.LEASE_OWNER.eq(ClaimSql.OWNER))
                 .and(StoreSql.epochNo().isNotNull()));
   }
 
@@ -121,12 +121,12 @@ final class LateSql {
                 .set(PERMIT.STATE, inline(PermitState.no_effect))
                 .set(PERMIT.SETTLED_AT, SessionSettings.clock())
                 .set(PERMIT.CODE, REPORTED_CODE)
-                .from(cte("own"))
-                .where(PERMIT.SCOPE_KEY.eq(SCOPE))
-                .and(PERMIT.WORK_ID.eq(WORK_KEY))
-                .and(PERMIT.LEASE_GENERATION.eq(column("own", PERMIT.LEASE_GENERATION)))
-                .and(condition(field(name("own", "is_cleared"), SQLDataType.BOOLEAN)))
-                .and(PERMIT.STATE.eq(inline(PermitState.unresolved))) // judged on the locked row
+                .from(OWN_PERMIT)
+                .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(PERMIT.WORK_ID.eq(WORK_ID))
+                .and(PERMIT.LEASE_GENERATION.eq(column(OWN_PERMIT, PERMIT.LEASE_GENERATION)))
+                .and(condition(column(OWN_PERMIT, IS_CLEARED)))
+                .and(PERMIT.STATE.eq(inline(PermitState.unresolved))) // rechecked after locking
                 .returning(PERMIT.WORK_ID));
   }
 
@@ -142,14 +142,14 @@ final class LateSql {
                     WORK_EVENT.CODE)
                 .select(
                     select(
-                            SCOPE,
-                            column("own", PERMIT.LEASE_GENERATION),
-                            WORK_KEY,
+                            SCOPE_KEY,
+                            column(OWN_PERMIT, PERMIT.LEASE_GENERATION),
+                            WORK_ID,
                             inline("quarantined"),
                             when(REPORTED_CODE.eq(inline("")), inline(TransitionSql.SUCCEEDED))
                                 .otherwise(REPORTED_CODE))
-                        .from(cte("own"))
-                        .where(condition(column("own", IS_REPEATED)).not()))
+                        .from(OWN_PERMIT)
+                        .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not()))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

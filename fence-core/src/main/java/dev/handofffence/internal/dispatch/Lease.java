@@ -1,10 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * A lease that is alive.
+ * The status of an unexpired lease.
  *
- * @param remainingNanos how long it was still good for when the server answered; count it from
- *     before the question was sent
- * @param cancelRequested whether cancellation of the Work was requested
+ * @param remainingNanos the remaining duration; measure it from before the query was sent
+ * @param cancelRequested whether cancellation of the job was requested
  */
 public record Lease(long remainingNanos, boolean cancelRequested) {}

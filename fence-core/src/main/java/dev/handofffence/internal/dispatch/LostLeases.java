@@ -1,11 +1,8 @@
 package dev.handofffence.internal.dispatch;
 
-import static dev.handofffence.internal.sql.ColumnArrays.ints;
-import static dev.handofffence.internal.sql.ColumnArrays.longs;
-import static dev.handofffence.internal.sql.ColumnArrays.uuids;
-
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
@@ -15,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settles leases that have ended without a report, and ends Work whose last moment has passed. Any
- * worker does it for all, with the runtime's login. Thread-safe.
+ * Recovers expired leases and ready jobs that missed a deadline. Any worker can do this for any
+ * job, using the runtime role. Thread-safe.
  */
 public final class LostLeases {
 
@@ -29,29 +26,20 @@ public final class LostLeases {
   }
 
   /**
-   * Settles what is still overdue, judged on the locked rows, in one trip that waits for nothing.
+   * Locks the jobs and transitions those that are still overdue, in one non-blocking round trip.
    *
-   * @return parallel to the leases; null where there was nothing to do any more, or a row was
-   *     locked
+   * @return one state per lease, in order; null if the job is locked or no longer overdue
    */
   public List<@Nullable NextState> settle(Connection runtime, List<LostLease> leases)
       throws SQLException {
-    long[] scopeKeys = longs(leases, LostLease::scopeKey);
     Binds binds =
-        PreambleSql.binds(store, scopeKeys)
-            .set("scope_keys", scopeKeys)
-            .set("work_ids", uuids(leases, lease -> lease.workId()))
-            .set("generations", ints(leases, LostLease::leaseGeneration));
+        PreambleSql.binds(store, leases.stream().mapToLong(LostLease::scopeKey).toArray());
+    SettleSql.LOST.rows.bind(binds, leases);
     @Nullable NextState[] settled = new NextState[leases.size()];
-    new RoundTrip()
-        .add(SETTLE, binds)
-        .queryPrepared(
-            runtime,
-            (wanted, rows) -> {
-              while (rows.next()) {
-                settled[rows.getInt(1) - 1] = NextState.of(rows.getString(2));
-              }
-            });
+    for (Row row :
+        new RoundTrip().add(SETTLE, binds).executePrepared(runtime).of(SettleSql.OVERDUE)) {
+      settled[SettleSql.LOST.rows.indexOf(row)] = NextState.of(row.get(TransitionSql.NEXT));
+    }
     return Arrays.asList(settled);
   }
 }

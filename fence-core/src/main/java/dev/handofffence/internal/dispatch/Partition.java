@@ -1,11 +1,9 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * The Work of one contract in one scope at one rank, in the order of its due times: what fair turns
- * are taken between.
+ * The jobs that share a contract, scope and priority, ordered by due time. Partitions are the unit
+ * of round-robin scheduling.
  *
- * @param contractKey of the row in {@code durable.contract}
- * @param scopeKey of the tenant
- * @param rank nine less the priority: the lowest goes first
+ * @param rank nine minus the priority; lower ranks run first
  */
 public record Partition(long contractKey, long scopeKey, short rank) {}

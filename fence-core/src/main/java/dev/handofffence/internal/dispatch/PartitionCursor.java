@@ -1,27 +1,26 @@
 package dev.handofffence.internal.dispatch;
 
 /**
- * A lane, and how far a worker has come in it: the next take begins there, not at what was taken
- * before and is not cleaned away yet.
+ * A worker's position in a partition. Resuming there skips the dead index entries of claimed jobs.
  *
- * @param position {@link ClaimedWork#dueAt} of the last Work taken from the lane, or {@link #FIRST}
+ * @param position the {@link ClaimedWork#dueAt} of the last claimed job, or {@link #FIRST}
  */
 public record PartitionCursor(Partition partition, long position) {
 
-  /** Begins with the first Work of the lane. */
+  /** The position before the first job. */
   public static final long FIRST = Long.MIN_VALUE;
 
-  /** Whether the lane may have Work before the place where the take begins. */
+  /** Returns whether there may be jobs before this position. */
   public boolean beginsMidway() {
     return position != FIRST;
   }
 
-  /** Returns what was reached as the store understands it. */
+  /** Returns the position in seconds since 1970. */
   double seconds() {
     return position == FIRST ? Double.NEGATIVE_INFINITY : position / 1e6;
   }
 
-  /** Returns a time that the store has told, as it can be reached. */
+  /** Converts seconds since 1970 to a position. */
   static long dueAt(double seconds) {
     return Math.round(seconds * 1e6);
   }

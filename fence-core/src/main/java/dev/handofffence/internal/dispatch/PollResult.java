@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where there was something to do.
+ * The result of one poll.
  *
- * @param partitions with Work that is due
- * @param nextDueIn how long until the first of the other Works is due; null when there is none
- * @param isComplete whether all lanes were looked at; otherwise the next look goes on from here
+ * @param partitions the partitions that have due jobs
+ * @param nextDueIn the time until a job in another partition is due, or null if there is none
+ * @param isComplete whether the scan reached the last partition; otherwise the next poll resumes it
  */
 public record PollResult(
     List<Partition> partitions, @Nullable Duration nextDueIn, boolean isComplete) {}

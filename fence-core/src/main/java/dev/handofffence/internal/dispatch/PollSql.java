@@ -1,6 +1,8 @@
 package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -23,45 +25,52 @@ import java.time.Instant;
 import org.jooq.Condition;
 import org.jooq.DataType;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Where there is something to do, in every scope. Locks nothing. */
+/** Finds due and overdue jobs across all scopes, without taking locks. */
 final class PollSql {
+
+  static final Param<Long> AFTER_CONTRACT = param("after_contract", SQLDataType.BIGINT);
+  static final Param<Long> AFTER_SCOPE = param("after_scope", SQLDataType.BIGINT);
+  static final Param<Integer> AFTER_RANK = param("after_rank", SQLDataType.INTEGER);
+  static final Param<Long[]> SUPPORTED_CONTRACTS =
+      param("supported_contracts", SQLDataType.BIGINT.array());
+  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
 
   private static final DispatchQueue P = DISPATCH_QUEUE.as("p");
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
 
-  static final Field<Long> CONTRACT_KEY = lane("contract_key", SQLDataType.BIGINT);
-  static final Field<Long> SCOPE_KEY = lane("scope_key", SQLDataType.BIGINT);
-  static final Field<Short> RANK = lane("rank", SQLDataType.SMALLINT);
-  private static final Field<Instant> LAST_DUE = lane("last_due", SQLDataType.INSTANT);
-  static final Field<Boolean> IS_OURS = lane("is_ours", SQLDataType.BOOLEAN);
+  static final Field<Long> CONTRACT_KEY = partition("contract_key", SQLDataType.BIGINT);
+  static final Field<Long> SCOPE_KEY = partition("scope_key", SQLDataType.BIGINT);
+  static final Field<Short> RANK = partition("rank", SQLDataType.SMALLINT);
+  private static final Field<Instant> LAST_DUE = partition("last_due", SQLDataType.INSTANT);
+  static final Field<Boolean> SUPPORTED = partition("supported", SQLDataType.BOOLEAN);
 
-  /** Seconds until the first Work of the lane is due; not above zero when one is. */
-  static final Field<Double> DUE_IN = field(name("due_in"), SQLDataType.DOUBLE);
+  /** Seconds until the partition's first job is due; zero or negative if it already is. */
+  static final Field<Double> DUE_IN = named("due_in", SQLDataType.DOUBLE);
 
-  private static final Field<Integer> NUMBER = lane("number", SQLDataType.INTEGER);
+  private static final Field<Integer> NUMBER = partition("number", SQLDataType.INTEGER);
 
-  /** The same plans at all times: the role that looks may read one table through one view. */
+  /** Forces index plans, regardless of table statistics. */
   static final Statement ENTER = Statement.of(select(StoreSql.plansByKeys()));
 
   /**
-   * Returns the lanes with ready Work, and whether something is due.
+   * Returns the partitions that have ready jobs, using a loose index scan: one index descent per
+   * partition, regardless of its size.
    *
-   * <p>It goes backwards, from the last Work of a lane to the last one of the lane before it: one
-   * descent of the index for each lane, however much waits there. Forwards, each look would first
-   * pass what was taken from the head of a lane and is not cleaned away yet. Of a contract that is
-   * not ours one lane is returned, and the others are jumped over.
+   * <p>The scan runs backward to avoid the dead index entries at the head of each partition. For a
+   * contract that this worker does not support, it returns one partition and skips the rest.
    */
-  static final Statement LOOK = look();
+  static final Statement POLL = poll();
 
-  /** Returns leases that have ended, and Work whose last moment has passed before it was taken. */
+  /** Returns expired leases and ready jobs that missed a deadline. */
   static final Statement OVERDUE = overdue();
 
   private PollSql() {}
 
-  private static Statement look() {
+  private static Statement poll() {
     Table<?> next =
         select(P.CONTRACT_KEY, P.SCOPE_KEY, P.RANK, P.DUE_AT)
             .from(P)
@@ -71,12 +80,12 @@ final class PollSql {
                     .lt(
                         row(
                             CONTRACT_KEY,
-                            when(IS_OURS, SCOPE_KEY).otherwise(inline(Long.MIN_VALUE)),
+                            when(SUPPORTED, SCOPE_KEY).otherwise(inline(Long.MIN_VALUE)),
                             RANK)))
             .orderBy(P.CONTRACT_KEY.desc(), P.SCOPE_KEY.desc(), P.RANK.desc(), P.DUE_AT.desc())
             .limit(inline(1))
             .asTable("next");
-    Field<Long> contract = field(name("next", "contract_key"), SQLDataType.BIGINT);
+    Field<Long> contract = column(next, P.CONTRACT_KEY);
     Field<Instant> first =
         field(
             select(P.DUE_AT)
@@ -89,61 +98,61 @@ final class PollSql {
                 .limit(inline(1)));
     return Statement.ofRows(
         withRecursive(
-                name("lane")
-                    .fields("contract_key", "scope_key", "rank", "last_due", "is_ours", "number")
+                name("part")
+                    .fields("contract_key", "scope_key", "rank", "last_due", "supported", "number")
                     .as(
                         select(
-                                param("after_contract", SQLDataType.BIGINT),
-                                param("after_scope", SQLDataType.BIGINT),
-                                param("after_rank", SQLDataType.INTEGER).cast(SQLDataType.SMALLINT),
+                                AFTER_CONTRACT,
+                                AFTER_SCOPE,
+                                AFTER_RANK.cast(SQLDataType.SMALLINT),
                                 inline(null, SQLDataType.INSTANT),
                                 inline(true),
                                 inline(0))
                             .unionAll(
                                 select(
                                         contract,
-                                        field(name("next", "scope_key"), SQLDataType.BIGINT),
-                                        field(name("next", "rank"), SQLDataType.SMALLINT),
-                                        field(name("next", "due_at"), SQLDataType.INSTANT),
-                                        field(
-                                            contract.eq(
-                                                any(param("ours", SQLDataType.BIGINT.array())))),
+                                        column(next, P.SCOPE_KEY),
+                                        column(next, P.RANK),
+                                        column(next, P.DUE_AT),
+                                        field(contract.eq(any(SUPPORTED_CONTRACTS))),
                                         NUMBER.plus(inline(1)))
-                                    .from(table(name("lane")), lateral(next))
-                                    .where(NUMBER.lt(param("most", SQLDataType.INTEGER))))))
+                                    .from(table(name("part")), lateral(next))
+                                    .where(NUMBER.lt(LIMIT)))))
             .select(
                 CONTRACT_KEY,
                 SCOPE_KEY,
                 RANK,
-                IS_OURS,
+                SUPPORTED,
                 Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), first).otherwise(NOW)).as(DUE_IN))
-            .from(table(name("lane")))
+            .from(table(name("part")))
             .where(NUMBER.gt(inline(0))));
   }
 
-  /** Not by the clock, for whose time no index can be searched: it changes from row to row. */
+  /**
+   * Uses {@code now()}, because the volatile {@code clock_timestamp()} cannot bound an index scan.
+   */
   private static Statement overdue() {
-    Condition isOfTheEpoch = P.EPOCH_NO.eq(StoreSql.epochNo());
+    Condition inActiveEpoch = P.EPOCH_NO.eq(StoreSql.epochNo());
     return Statement.ofRows(
         select(P.SCOPE_KEY, P.WORK_ID, P.LEASE_GENERATION)
             .from(P)
             .where(P.STATE.eq(inline(DispatchState.leased)))
-            .and(isOfTheEpoch)
+            .and(inActiveEpoch)
             .and(P.LEASE_EXPIRES_AT.le(NOW))
             .unionAll(
                 select(P.SCOPE_KEY, P.WORK_ID, P.LEASE_GENERATION)
                     .from(P)
                     .where(P.STATE.eq(inline(DispatchState.ready)))
-                    .and(isOfTheEpoch)
+                    .and(inActiveEpoch)
                     .and(P.EXPIRES_AT.le(NOW)))
-            .limit(param("most", SQLDataType.INTEGER)));
+            .limit(LIMIT));
   }
 
-  private static Condition isReady(DispatchQueue place) {
-    return place.STATE.eq(inline(DispatchState.ready)).and(place.EPOCH_NO.eq(StoreSql.epochNo()));
+  private static Condition isReady(DispatchQueue row) {
+    return row.STATE.eq(inline(DispatchState.ready)).and(row.EPOCH_NO.eq(StoreSql.epochNo()));
   }
 
-  private static <T> Field<T> lane(String column, DataType<T> type) {
-    return field(name("lane", column), type);
+  private static <T> Field<T> partition(String column, DataType<T> type) {
+    return field(name("part", column), type);
   }
 }

@@ -12,47 +12,45 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.SelectFieldOrAsterisk;
 import org.jooq.impl.SQLDataType;
 
-/** How the trips of a worker begin: the epoch is locked, and the scopes are named. */
+/** The first statement of a worker's transactions: locks the epoch and sets the visible scopes. */
 final class PreambleSql {
 
-  private static final Field<String> SCOPES =
-      SessionSettings.setLocally(StoreSql.SCOPES, param("scopes", SQLDataType.VARCHAR));
+  private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
 
-  /** How long {@link #ENTER_PATIENTLY} lets a statement wait for a lock, as PostgreSQL reads it. */
-  static final String LOCK_TIMEOUT = "lock_timeout";
+  /** The lock timeout of {@link #ENTER_BLOCKING}, such as "500ms". */
+  static final Param<String> LOCK_TIMEOUT = param("lock_timeout", SQLDataType.VARCHAR);
 
-  /** For steps whose result is told to a caller. */
+  /** For transactions whose commit must be durable. */
   static final Statement ENTER = enter(StoreSql.flushesCommit(true));
 
-  /** For a renewal, which a crash may take back. */
+  /** For lease renewals, which may safely be lost in a crash. */
   static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.flushesCommit(false));
 
-  /** For a step that waits for row locks. */
-  static final Statement ENTER_PATIENTLY =
-      enter(
-          StoreSql.flushesCommit(true),
-          SessionSettings.setLocally("lock_timeout", param(LOCK_TIMEOUT, SQLDataType.VARCHAR)));
+  /** For transactions that wait for row locks. */
+  static final Statement ENTER_BLOCKING =
+      enter(StoreSql.flushesCommit(true), SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT));
 
   private PreambleSql() {}
 
   private static Statement enter(Field<?>... more) {
     List<SelectFieldOrAsterisk> first = new ArrayList<>();
     first.add(StoreSql.EPOCH_LOCK);
-    first.add(SCOPES);
+    first.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
     first.addAll(StoreSql.plansByKeys());
     first.addAll(List.of(more));
     return Statement.of(select(first));
   }
 
-  /** Binds the runtime's store, and names the scopes that the transaction may see. */
+  /** Binds the store identity and the scopes that the transaction may access. */
   static Binds binds(StoreIdentity store, long... scopeKeys) {
-    return StoreSql.bind(new Binds(), store).set("scopes", distinct(scopeKeys));
+    return StoreSql.bind(new Binds(), store).set(SCOPES, distinct(scopeKeys));
   }
 
-  /** The policies compare each row with each of them, so each is named once. */
+  /** Removes duplicates, because row-level security compares each row with every element. */
   private static String distinct(long[] scopeKeys) {
     long[] sorted = scopeKeys.clone();
     Arrays.sort(sorted);

@@ -3,100 +3,81 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
+import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.deleteFrom;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
-import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
-import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.tables.Dispatch;
-import dev.handofffence.internal.sql.GivenRows;
+import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreSql;
-import java.util.UUID;
+import java.util.List;
 import org.jooq.CommonTableExpression;
 import org.jooq.Field;
-import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Ends claims whose effect happened, the end of nearly every Work: the dispatch row goes and the
- * permit tells the rest. Neither locks nor writes the Work.
+ * The fast path for successful attempts: deletes the dispatch row and stores the result in the
+ * permit, without locking or updating the work row.
  *
- * <p>It passes over locked rows, such as that of a handoff which is still open, and over what
- * {@link TransitionSql} must judge: a success after the deadline.
+ * <p>It skips locked rows, such as that of an open handoff, and successes after the deadline.
+ * {@link SettleSql} handles those.
  */
 final class SucceedSql {
 
-  private static final Param<Long[]> SCOPE_KEYS =
-      GivenRows.array("succeeded_scopes", SQLDataType.BIGINT);
-  private static final Param<UUID[]> WORK_IDS =
-      GivenRows.array("succeeded_works", SQLDataType.UUID);
-  private static final Param<Integer[]> GENERATIONS =
-      GivenRows.array("succeeded_generations", SQLDataType.INTEGER);
-  private static final Param<byte[][]> RESULTS =
-      GivenRows.array("succeeded_results", SQLDataType.BLOB);
-  private static final GivenRows GIVEN =
-      GivenRows.of("given", SCOPE_KEYS, WORK_IDS, GENERATIONS, RESULTS);
+  private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
+      ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);
 
-  private static final Field<Long> NUMBER = field(name("number"), SQLDataType.BIGINT);
-  private static final Field<byte[]> RESULT = field(name("result"), SQLDataType.BLOB);
+  static final LeaseBatch<AttemptOutcome> SUCCESSES =
+      new LeaseBatch<>("success", AttemptOutcome::claim, List.of(RESULT));
 
-  /** Returns the numbers of the claims that were ended. */
+  private static final Field<Long> ORDINALITY = SUCCESSES.rows.ordinality();
+  private static final CommonTableExpression<?> DELETED = deleteDispatch();
+
+  /** Returns the ordinality of each recorded success. */
   static final Statement SUCCEED =
-      Statement.ofRows(with(end(), settle()).select(column("ended", NUMBER)).from(cte("ended")));
+      Statement.ofRows(with(DELETED, settle()).select(column(DELETED, ORDINALITY)).from(DELETED));
 
   private SucceedSql() {}
 
-  private static CommonTableExpression<?> end() {
+  private static CommonTableExpression<?> deleteDispatch() {
     Dispatch r = DISPATCH.as("r");
     Table<?> row =
         select(r.SCOPE_KEY, r.WORK_ID)
             .from(r)
-            .where(r.SCOPE_KEY.eq(GIVEN.column(SCOPE_KEYS)))
-            .and(r.WORK_ID.eq(GIVEN.column(WORK_IDS)))
-            .and(r.LEASE_GENERATION.eq(GIVEN.column(GENERATIONS)))
-            .and(r.EPOCH_NO.eq(StoreSql.epochNo()))
-            // Keeps the server from looking among all leases: it finds the row by its key.
-            .and(
-                "({0}) is true",
-                r.STATE
-                    .eq(inline(DispatchState.leased))
-                    .and(r.LEASE_OWNER.eq(param("owner", SQLDataType.UUID))))
-            .and("({0} <= {1}) is not true", r.DEADLINE_AT, SessionSettings.clock())
+            .where(SUCCESSES.matches(r, LeaseBatch.isOwned(r)))
+            .and(isNotTrue(r.DEADLINE_AT.le(SessionSettings.clock())))
             .forUpdate()
             .skipLocked()
             .asTable("r");
-    Table<?> held =
+    Table<?> locked =
         select(
-                column("r", DISPATCH.SCOPE_KEY),
-                column("r", DISPATCH.WORK_ID),
-                GIVEN.column(RESULTS).as(RESULT),
-                GIVEN.number())
-            .from(GIVEN.table(), lateral(row))
-            .asTable("held");
-    return name("ended")
+                column(row, DISPATCH.SCOPE_KEY),
+                column(row, DISPATCH.WORK_ID),
+                RESULT.field(),
+                ORDINALITY)
+            .from(SUCCESSES.rows.table(), lateral(row))
+            .asTable("locked");
+    return name("deleted")
         .as(
             deleteFrom(DISPATCH)
-                .using(held)
-                .where(isScope(DISPATCH.SCOPE_KEY, column("held", DISPATCH.SCOPE_KEY)))
-                .and(DISPATCH.WORK_ID.eq(column("held", DISPATCH.WORK_ID)))
+                .using(locked)
+                .where(isScope(DISPATCH.SCOPE_KEY, column(locked, DISPATCH.SCOPE_KEY)))
+                .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
                 .returning(
                     DISPATCH.SCOPE_KEY,
                     DISPATCH.WORK_ID,
                     DISPATCH.LEASE_GENERATION,
-                    column("held", RESULT),
-                    column("held", NUMBER)));
+                    column(locked, RESULT.field()),
+                    column(locked, ORDINALITY)));
   }
 
   private static CommonTableExpression<?> settle() {
@@ -105,11 +86,11 @@ final class SucceedSql {
             update(PERMIT)
                 .set(PERMIT.STATE, inline(PermitState.applied))
                 .set(PERMIT.SETTLED_AT, SessionSettings.clock())
-                .set(PERMIT.RESULT, column("ended", RESULT))
-                .from(cte("ended"))
-                .where(isScope(PERMIT.SCOPE_KEY, column("ended", DISPATCH.SCOPE_KEY)))
-                .and(PERMIT.WORK_ID.eq(column("ended", DISPATCH.WORK_ID)))
-                .and(PERMIT.LEASE_GENERATION.eq(column("ended", DISPATCH.LEASE_GENERATION)))
+                .set(PERMIT.RESULT, column(DELETED, RESULT.field()))
+                .from(DELETED)
+                .where(isScope(PERMIT.SCOPE_KEY, column(DELETED, DISPATCH.SCOPE_KEY)))
+                .and(PERMIT.WORK_ID.eq(column(DELETED, DISPATCH.WORK_ID)))
+                .and(PERMIT.LEASE_GENERATION.eq(column(DELETED, DISPATCH.LEASE_GENERATION)))
                 .returning(PERMIT.WORK_ID));
   }
 }

@@ -1,4 +1,4 @@
-/** Leases of Work: taking, renewing and ending them. */
+/** Polling, claiming, lease renewal and state transitions. */
 @NullMarked
 package dev.handofffence.internal.dispatch;
 

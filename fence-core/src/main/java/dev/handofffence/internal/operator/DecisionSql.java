@@ -8,7 +8,6 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.dispatch.TransitionSql.done;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
@@ -107,6 +106,8 @@ final class DecisionSql {
 
   /** Gives Works that ended without an effect a row of dispatch again, suspended. */
   static final Script REVIVE = Script.of(revive(), tellEnds(), reopen());
+
+  private static final TransitionSql TRANSITION = new TransitionSql(held());
 
   /**
    * Decides by the rules. Returns {@link TransitionSql#NEXT} of each Work: its state, or the reason
@@ -231,11 +232,10 @@ final class DecisionSql {
 
   private static Statement decide() {
     List<CommonTableExpression<?>> steps = new ArrayList<>();
-    steps.add(held());
-    steps.addAll(TransitionSql.ctes());
-    steps.addAll(List.of(settlePermits(), permitByEvidence(), tell(TransitionSql.DONE)));
+    steps.addAll(TRANSITION.ctes());
+    steps.addAll(List.of(settlePermits(), permitByEvidence(), tell(TRANSITION.output().getName())));
     return Statement.ofRows(
-        with(steps).select(done(TransitionSql.NEXT)).from(cte(TransitionSql.DONE)));
+        with(steps).select(TRANSITION.output(TransitionSql.NEXT)).from(TRANSITION.output()));
   }
 
   /** The rows as the rules see them: of the active epoch from now on. */
@@ -247,17 +247,17 @@ final class DecisionSql {
             DISPATCH.CANCEL_REQUESTED_AT.getName(),
                 cancelRequestedAt().as(DISPATCH.CANCEL_REQUESTED_AT));
     List<Field<?>> row =
-        TransitionSql.ofDispatch(DISPATCH.getName()).stream()
+        TransitionSql.DISPATCH_COLUMNS.stream()
             .<Field<?>>map(column -> replaced.getOrDefault(column.getName(), column))
             .toList();
-    return name(TransitionSql.HELD)
+    return name("locked")
         .asMaterialized(
             select(row)
                 .select(
                     DECISION.as(TransitionSql.EXIT),
                     CommandSql.KIND.cast(SQLDataType.CLOB).as(TransitionSql.CODE),
                     RESULT.as(TransitionSql.RESULT),
-                    inline(0L).as(TransitionSql.NUMBER),
+                    inline(0L).as(TransitionSql.ORDINALITY),
                     WORK.ENQUEUED_AT,
                     NOW.as(TransitionSql.NOW),
                     field(SCOPE.DISABLED_AT.isNotNull()).as(TransitionSql.DISABLED))
@@ -288,7 +288,7 @@ final class DecisionSql {
    */
   private static CommonTableExpression<?> settlePermits() {
     Condition isRefuted =
-        done(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.NOT_APPLIED)));
+        TRANSITION.output(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.NOT_APPLIED)));
     Permit other = PERMIT.as("other");
     Field<Integer> last =
         field(
@@ -304,12 +304,12 @@ final class DecisionSql {
                     PERMIT.STATE,
                     when(isRefuted, inline(PermitState.no_effect))
                         .otherwise(inline(PermitState.applied)))
-                .set(PERMIT.SETTLED_AT, done(TransitionSql.NOW))
-                .set(PERMIT.CODE, done(TransitionSql.CODE))
-                .set(PERMIT.RESULT, done(TransitionSql.RESULT))
-                .from(cte(TransitionSql.DONE))
-                .where(isScope(PERMIT.SCOPE_KEY, done(DISPATCH.SCOPE_KEY)))
-                .and(PERMIT.WORK_ID.eq(done(DISPATCH.WORK_ID)))
+                .set(PERMIT.SETTLED_AT, TRANSITION.output(TransitionSql.NOW))
+                .set(PERMIT.CODE, TRANSITION.output(TransitionSql.CODE))
+                .set(PERMIT.RESULT, TRANSITION.output(TransitionSql.RESULT))
+                .from(TRANSITION.output())
+                .where(isScope(PERMIT.SCOPE_KEY, TRANSITION.output(DISPATCH.SCOPE_KEY)))
+                .and(PERMIT.WORK_ID.eq(TRANSITION.output(DISPATCH.WORK_ID)))
                 .and(PERMIT.STATE.eq(inline(PermitState.unresolved)))
                 .and(isRefuted.or(isProven().and(PERMIT.LEASE_GENERATION.eq(last))))
                 .returning(PERMIT.WORK_ID));
@@ -333,30 +333,31 @@ final class DecisionSql {
                     PERMIT.RESULT)
                 .select(
                     select(
-                            done(DISPATCH.SCOPE_KEY),
-                            done(DISPATCH.WORK_ID),
-                            done(DISPATCH.LEASE_GENERATION).plus(inline(1)),
+                            TRANSITION.output(DISPATCH.SCOPE_KEY),
+                            TRANSITION.output(DISPATCH.WORK_ID),
+                            TRANSITION.output(DISPATCH.LEASE_GENERATION).plus(inline(1)),
                             inline(0),
                             CommandPreambleSql.ACTIVE_EPOCH,
                             inline(PermitState.applied),
-                            done(TransitionSql.NOW),
-                            done(TransitionSql.NOW),
-                            done(TransitionSql.CODE),
-                            done(TransitionSql.RESULT))
-                        .from(cte(TransitionSql.DONE))
+                            TRANSITION.output(TransitionSql.NOW),
+                            TRANSITION.output(TransitionSql.NOW),
+                            TRANSITION.output(TransitionSql.CODE),
+                            TRANSITION.output(TransitionSql.RESULT))
+                        .from(TRANSITION.output())
                         .where(isProven())
                         .and(
                             notExists(
                                 selectOne()
                                     .from(PERMIT)
-                                    .where(PERMIT.SCOPE_KEY.eq(done(DISPATCH.SCOPE_KEY)))
-                                    .and(PERMIT.WORK_ID.eq(done(DISPATCH.WORK_ID)))
+                                    .where(
+                                        PERMIT.SCOPE_KEY.eq(TRANSITION.output(DISPATCH.SCOPE_KEY)))
+                                    .and(PERMIT.WORK_ID.eq(TRANSITION.output(DISPATCH.WORK_ID)))
                                     .and(PERMIT.STATE.eq(inline(PermitState.unresolved))))))
                 .returning(PERMIT.WORK_ID));
   }
 
   private static Condition isProven() {
-    return done(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.APPLIED)));
+    return TRANSITION.output(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.APPLIED)));
   }
 
   private static Statement keep() {

@@ -55,4 +55,10 @@ public final class ArrayTable<S> {
     }
     return binds;
   }
+
+  /** Returns all columns, including {@link #ordinality}. */
+  public List<Field<?>> fields() {
+    return Stream.<Field<?>>concat(columns.stream().map(ArrayColumn::field), Stream.of(ordinality))
+        .toList();
+  }
 }

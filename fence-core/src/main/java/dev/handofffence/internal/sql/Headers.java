@@ -1,7 +1,5 @@
 package dev.handofffence.internal.sql;
 
-import java.sql.Array;
-import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -11,11 +9,7 @@ public final class Headers {
 
   private Headers() {}
 
-  /** Returns the headers of a column; none for null, which most Works have. */
-  public static Map<String, String> read(@Nullable Array column) throws SQLException {
-    return column == null ? Map.of() : of((String[]) column.getArray());
-  }
-
+  /** Converts a column value. Null means no headers. */
   public static Map<String, String> of(String @Nullable [] namesAndValues) {
     if (namesAndValues == null) {
       return Map.of();

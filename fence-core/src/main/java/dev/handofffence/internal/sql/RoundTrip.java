@@ -58,7 +58,7 @@ public final class RoundTrip {
   }
 
   /**
-   * Sends everything and returns the wanted rows, one result per statement that has columns, in
+   * Sends everything and returns the decoder rows, one result per statement that has columns, in
    * order.
    *
    * @param guard lets another thread cancel the statement; null when no other thread may
@@ -87,27 +87,18 @@ public final class RoundTrip {
     return send(session, guard, 1);
   }
 
-  /**
-   * The same for rows that are read straight from the driver, without an object for each value.
-   *
-   * @param reader is given each result that is wanted, in order
-   */
-  public void queryPrepared(Connection connection, ResultReader reader) throws SQLException {
-    send(connection, null, 1, reader);
-  }
-
   private Results send(SqlSession session, @Nullable StatementGuard guard, int threshold)
       throws SQLException {
     List<Rows> results = new ArrayList<>(4);
-    ResultReader reader = (wanted, rows) -> results.add(wanted.decode(rows));
-    if (!sendThroughJooq(session, guard, threshold, reader)) {
-      send(session.connection(), guard, threshold, reader);
+
+    if (!sendThroughJooq(session, guard, threshold, results)) {
+      send(session.connection(), guard, threshold, results);
     }
     return new Results(results);
   }
 
   private void send(
-      Connection connection, @Nullable StatementGuard guard, int threshold, ResultReader reader)
+      Connection connection, @Nullable StatementGuard guard, int threshold, List<Rows> results)
       throws SQLException {
     requireOneTrip();
     try (PreparedStatement statement = connection.prepareStatement(text())) {
@@ -118,13 +109,13 @@ public final class RoundTrip {
       } finally {
         exit(guard);
       }
-      readAll(statement, reader);
+      readAll(statement, results);
     }
   }
 
   /** Returns false when nothing was sent. */
   private boolean sendThroughJooq(
-      SqlSession session, @Nullable StatementGuard guard, int threshold, ResultReader reader)
+      SqlSession session, @Nullable StatementGuard guard, int threshold, List<Rows> results)
       throws SQLException {
     Configuration jooq = session.jooq();
     if (jooq == null) {
@@ -141,7 +132,7 @@ public final class RoundTrip {
       JooqExecution.Action after =
           () -> {
             exit(guard);
-            readAll(statement, reader);
+            readAll(statement, results);
           };
       return new JooqExecution(statement, sql, before, after, () -> exit(guard))
           .execute(jooq, values());
@@ -218,12 +209,12 @@ public final class RoundTrip {
     }
   }
 
-  private void readAll(PreparedStatement statement, ResultReader reader) throws SQLException {
+  private void readAll(PreparedStatement statement, List<Rows> results) throws SQLException {
     for (int i = 0; i < parts.size(); i++) {
       for (Statement sent : parts.get(i).script.statements()) {
-        RowDecoder wanted = sent.rows();
-        if (wanted != null) {
-          reader.read(wanted, requireRows(statement.getResultSet()));
+        RowDecoder decoder = sent.rows();
+        if (decoder != null) {
+          results.add(decoder.decode(requireRows(statement.getResultSet())));
         }
         statement.getMoreResults();
       }

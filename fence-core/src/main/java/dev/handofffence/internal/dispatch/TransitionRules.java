@@ -1,0 +1,232 @@
+package dev.handofffence.internal.dispatch;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.dispatch.TransitionSql.AMBIGUOUS;
+import static dev.handofffence.internal.dispatch.TransitionSql.ATTEMPTS_USED;
+import static dev.handofffence.internal.dispatch.TransitionSql.CANCELED;
+import static dev.handofffence.internal.dispatch.TransitionSql.CODE;
+import static dev.handofffence.internal.dispatch.TransitionSql.DISABLED;
+import static dev.handofffence.internal.dispatch.TransitionSql.FAILED;
+import static dev.handofffence.internal.dispatch.TransitionSql.NEXT;
+import static dev.handofffence.internal.dispatch.TransitionSql.NOW;
+import static dev.handofffence.internal.dispatch.TransitionSql.OUTCOME_UNKNOWN;
+import static dev.handofffence.internal.dispatch.TransitionSql.READY;
+import static dev.handofffence.internal.dispatch.TransitionSql.RETRY_AT;
+import static dev.handofffence.internal.dispatch.TransitionSql.SUCCEEDED;
+import static dev.handofffence.internal.sql.Conditions.isNotTrue;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.generated.enums.ProviderSafety;
+import dev.handofffence.generated.enums.SuspendReason;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Times;
+import java.time.Duration;
+import java.time.Instant;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * The state transition rules of protocol sections 5 and 7, as one SQL expression per method. {@link
+ * TransitionSql} evaluates them and writes the results.
+ */
+final class TransitionRules {
+
+  /** The code of a success that was reported after the deadline and needs an operator decision. */
+  static final String SUCCEEDED_AFTER_DEADLINE = "succeeded_after_deadline";
+
+  /** Lost leases beyond this number count as attempts. */
+  private static final short MAX_FREE_LOST_LEASES = 100;
+
+  private static final int MAX_DECODE_FAILURES = 10;
+  private static final double MAX_DECODE_BACKOFF_SECONDS = 60;
+  private static final double POSTPONE_SECONDS = 5;
+
+  /** Prevents overflow: 2^40 times the minimum delay (1 ms) exceeds the maximum (366 days). */
+  private static final int MAX_EXPONENT = 40;
+
+  private TransitionRules() {}
+
+  /** The transition table. The first matching line gives the next state or suspension reason. */
+  static Field<String> next(TransitionRow job) {
+    Condition canceled = job.get(DISPATCH.CANCEL_REQUESTED_AT).isNotNull();
+    Condition ambiguous = job.is(AMBIGUOUS);
+    Condition reconciled = job.hasSafety(ProviderSafety.reconcile_before_retry);
+    Condition manual = job.hasSafety(ProviderSafety.manual_resolution);
+    Condition applied = job.causedBy(Exit.SUCCEEDED, Decision.APPLIED);
+    Condition notApplied = job.causedBy(Decision.NOT_APPLIED);
+    Condition abandoned = job.causedBy(Exit.NO_EFFECT, Decision.CANCELED);
+    Condition unsafeToRetry = ambiguous.and(reconciled.or(manual)).or(notApplied.and(manual));
+    Condition retry = withinRetryLimits(job).andNot(canceled.or(abandoned).or(unsafeToRetry));
+
+    return when(applied.andNot(job.is(OUTCOME_UNKNOWN)), inline(SUCCEEDED))
+        .when(job.is(DISABLED).andNot(canceled), suspend(SuspendReason.scope_disabled))
+        .when(undecodable(job).andNot(canceled), suspend(SuspendReason.contract_unavailable))
+        .when(retry, inline(READY))
+        .when(ambiguous.and(reconciled), suspend(SuspendReason.reconciliation_required))
+        .when(ambiguous.and(manual), suspend(SuspendReason.manual_resolution))
+        .when(ambiguous, suspend(SuspendReason.ambiguous_outcome))
+        .when(canceled, inline(CANCELED))
+        .when(notApplied.and(manual), suspend(SuspendReason.manual_resolution))
+        .otherwise(inline(FAILED));
+  }
+
+  private static Field<String> suspend(SuspendReason reason) {
+    return inline(reason.getLiteral());
+  }
+
+  private static Condition undecodable(TransitionRow job) {
+    return job.causedBy(Exit.UNAVAILABLE)
+        .and(job.get(DISPATCH.DECODE_FAILURE_COUNT).ge(inline((short) (MAX_DECODE_FAILURES - 1))));
+  }
+
+  /** Does not match if a fixed schedule is exhausted, because the retry time is then null. */
+  private static Condition withinRetryLimits(TransitionRow job) {
+    Field<Instant> deadline =
+        least(job.get(DISPATCH.DEADLINE_AT), job.get(DISPATCH.START_DEADLINE_AT));
+    return job.get(ATTEMPTS_USED)
+        .lt(job.get(CONTRACT.MAX_ATTEMPTS))
+        .and(condition("({0} < coalesce({1}, 'infinity'))", job.get(RETRY_AT), deadline));
+  }
+
+  /** Whether the current attempt reported neither "no effect" nor a success before the deadline. */
+  static Condition outcomeUnknown(TransitionRow job) {
+    Condition noEffect =
+        job.causedBy(
+            Exit.RETRY, Exit.NO_EFFECT, Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
+    Condition inTime = isNotTrue(job.get(DISPATCH.DEADLINE_AT).le(job.get(NOW)));
+    return job.was(DispatchState.leased)
+        .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED).and(inTime)));
+  }
+
+  /** Whether this or an earlier attempt may have had an effect. Only a decision clears the flag. */
+  static Condition ambiguous(TransitionRow job) {
+    return job.causedBy(Decision.NOT_APPLIED)
+        .not()
+        .and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
+  }
+
+  /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
+  static Field<Integer> attemptsUsed(TransitionRow job, Field<Integer> maxAttempts) {
+    Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
+    Condition neverStarted = job.causedBy(Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
+    return when(neverStarted.or(freeLostLease(job)), attempt.minus(inline(1)))
+        .when(job.causedBy(Decision.RETRIED), least(attempt, maxAttempts.minus(inline(1))))
+        .otherwise(attempt);
+  }
+
+  private static Condition freeLostLease(TransitionRow job) {
+    return job.causedBy(Exit.LOST)
+        .and(job.get(DISPATCH.LOST_LEASE_COUNT).lt(inline(MAX_FREE_LOST_LEASES)));
+  }
+
+  /** The time of the next attempt, if there is to be one. */
+  static Field<Instant> retryAt(TransitionRow job) {
+    Field<Instant> now = job.get(NOW);
+    Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN, Exit.SUCCEEDED);
+    return when(attempted.and(job.get(CONTRACT.ATTEMPT_OFFSETS).isNotNull()), nextScheduled(job))
+        .when(attempted.or(job.causedBy(Exit.LOST)), Times.plusSeconds(now, backoff(job)))
+        .when(job.causedBy(Exit.POSTPONED), Times.plusSeconds(now, inline(POSTPONE_SECONDS)))
+        .when(job.causedBy(Exit.UNAVAILABLE), Times.plusSeconds(now, decodeBackoff(job)))
+        .otherwise(now);
+  }
+
+  /** The first unused future entry of a fixed schedule. Missed entries are skipped. */
+  private static Field<Instant> nextScheduled(TransitionRow job) {
+    return field(
+        "(select min({0} + make_interval(secs => slot.micros / 1e6)) from unnest({1}) with"
+            + " ordinality as slot (micros, number) where slot.number > {2} and {0} +"
+            + " make_interval(secs => slot.micros / 1e6) > {3})",
+        SQLDataType.INSTANT,
+        job.get(WORK.ENQUEUED_AT),
+        job.get(CONTRACT.ATTEMPT_OFFSETS),
+        job.get(ATTEMPTS_USED),
+        job.get(NOW));
+  }
+
+  private static Field<Double> backoff(TransitionRow job) {
+    return least(
+        Times.seconds(job.get(CONTRACT.RETRY_MAXIMUM)),
+        Times.seconds(job.get(CONTRACT.RETRY_INITIAL))
+            .times(powerOfTwo(job.get(DISPATCH.ATTEMPT).minus(inline(1)))));
+  }
+
+  private static Field<Double> decodeBackoff(TransitionRow job) {
+    return least(
+        inline(MAX_DECODE_BACKOFF_SECONDS), powerOfTwo(job.get(DISPATCH.DECODE_FAILURE_COUNT)));
+  }
+
+  private static Field<Double> powerOfTwo(Field<? extends Number> exponent) {
+    return SessionSettings.function(
+        "power",
+        SQLDataType.DOUBLE,
+        inline(2.0),
+        least(greatest(exponent.cast(SQLDataType.INTEGER), inline(0)), inline(MAX_EXPONENT)));
+  }
+
+  static Condition becomesReady(TransitionRow job) {
+    return job.get(NEXT).eq(inline(READY));
+  }
+
+  static Condition finishes(TransitionRow job) {
+    return job.get(NEXT).in(inline(SUCCEEDED), inline(FAILED), inline(CANCELED));
+  }
+
+  /** A released job keeps its queue position. For a suspended job, this is the suspension time. */
+  static Field<Instant> dueAt(TransitionRow job) {
+    Condition ready = becomesReady(job);
+    Condition released = job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED).and(ready);
+    Condition staysSuspended = job.was(DispatchState.suspended).andNot(ready);
+    return when(released.or(staysSuspended), job.get(DISPATCH.DUE_AT))
+        .when(ready, job.get(RETRY_AT))
+        .otherwise(job.get(NOW));
+  }
+
+  /** Delays reconciliation by at least one lease, so that a request in flight can arrive first. */
+  static Field<Instant> reconcileAt(TransitionRow job) {
+    Field<Duration> delay =
+        greatest(job.get(CONTRACT.RETRY_INITIAL), job.get(CONTRACT.LEASE_DURATION));
+    return when(
+        job.is(AMBIGUOUS)
+            .andNot(becomesReady(job))
+            .andNot(job.hasSafety(ProviderSafety.manual_resolution)),
+        DSL.coalesce(job.get(DISPATCH.RECONCILE_AT), Times.plus(job.get(NOW), delay)));
+  }
+
+  static Field<Short> lostLeaseCount(TransitionRow job) {
+    Field<Short> count = job.get(DISPATCH.LOST_LEASE_COUNT);
+    return when(freeLostLease(job), count.plus(inline((short) 1))).otherwise(count);
+  }
+
+  /** Counts consecutive failures only. */
+  static Field<Short> decodeFailureCount(TransitionRow job) {
+    Field<Short> count = job.get(DISPATCH.DECODE_FAILURE_COUNT);
+    return when(job.causedBy(Exit.UNAVAILABLE), count.plus(inline((short) 1)))
+        .otherwise(inline((short) 0));
+  }
+
+  /** The code that is recorded in the history. */
+  static Field<String> code(TransitionRow job) {
+    return when(
+            job.causedBy(Exit.SUCCEEDED).and(job.is(OUTCOME_UNKNOWN)),
+            inline(SUCCEEDED_AFTER_DEADLINE))
+        .otherwise(job.get(CODE));
+  }
+
+  /** The new state of the current attempt's permit. */
+  static Field<PermitState> permitState(TransitionRow job) {
+    return when(job.get(NEXT).eq(inline(SUCCEEDED)), inline(PermitState.applied))
+        .when(job.is(OUTCOME_UNKNOWN), inline(PermitState.unresolved))
+        .otherwise(inline(PermitState.no_effect));
+  }
+}
