@@ -113,8 +113,8 @@ CREATE TABLE durable.store
     min_writer_version  integer     NOT NULL,
     created_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT store_pk PRIMARY KEY (singleton),
-    CONSTRAINT store_is_one_row CHECK (singleton),
-    CONSTRAINT store_versions CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
+    CONSTRAINT store_singleton_check CHECK (singleton),
+    CONSTRAINT store_versions_check CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
 );
 
 COMMENT ON TABLE durable.store IS 'The one row that says which store this is and which epoch may use it.';
@@ -130,14 +130,14 @@ CREATE TABLE durable.epoch
     actor          text        NOT NULL,
     reason         text        NOT NULL,
     CONSTRAINT epoch_pk PRIMARY KEY (epoch_no),
-    CONSTRAINT epoch_is_used_once UNIQUE (epoch),
-    CONSTRAINT epoch_actor_length CHECK (length(actor) BETWEEN 1 AND 200),
-    CONSTRAINT epoch_reason_length CHECK (length(reason) BETWEEN 1 AND 2000)
+    CONSTRAINT epoch_epoch_key UNIQUE (epoch),
+    CONSTRAINT epoch_actor_check CHECK (length(actor) BETWEEN 1 AND 200),
+    CONSTRAINT epoch_reason_check CHECK (length(reason) BETWEEN 1 AND 2000)
 );
 
 COMMENT ON TABLE durable.epoch IS 'Append-only record of every epoch activation.';
 
-CREATE TRIGGER epoch_is_append_only
+CREATE TRIGGER epoch_immutable_trg
     BEFORE UPDATE OR DELETE OR TRUNCATE ON durable.epoch
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
@@ -154,11 +154,11 @@ BEGIN
 END
 $$;
 
-CREATE TRIGGER store_change_takes_the_epoch_lock
+CREATE TRIGGER store_lock_trg
     BEFORE INSERT OR UPDATE ON durable.store
     FOR EACH STATEMENT EXECUTE FUNCTION durable.guard_store_change();
 
-CREATE TRIGGER store_is_permanent
+CREATE TRIGGER store_no_delete_trg
     BEFORE DELETE OR TRUNCATE ON durable.store
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 

@@ -23,10 +23,10 @@ CREATE TABLE durable.scope
     disabled_by   text,
     disable_reason text,
     CONSTRAINT scope_pk PRIMARY KEY (scope_key),
-    CONSTRAINT scope_id_is_used_once UNIQUE (scope_id),
-    CONSTRAINT scope_id_form CHECK (scope_id ~ '^[A-Za-z0-9._:-]{1,200}$'),
-    CONSTRAINT scope_key_is_of_its_id CHECK (scope_key = durable.scope_key(scope_id)),
-    CONSTRAINT scope_disabled_by_somebody CHECK (num_nulls(disabled_at, disabled_by, disable_reason) IN (0, 3))
+    CONSTRAINT scope_scope_id_key UNIQUE (scope_id),
+    CONSTRAINT scope_scope_id_check CHECK (scope_id ~ '^[A-Za-z0-9._:-]{1,200}$'),
+    CONSTRAINT scope_scope_key_check CHECK (scope_key = durable.scope_key(scope_id)),
+    CONSTRAINT scope_disabled_check CHECK (num_nulls(disabled_at, disabled_by, disable_reason) IN (0, 3))
 );
 
 COMMENT ON TABLE durable.scope IS 'A tenant. Disabled is for ever.';
@@ -47,10 +47,10 @@ BEGIN
 END
 $$;
 
-CREATE TRIGGER scope_change_takes_the_scope_lock
+CREATE TRIGGER scope_lock_trg
     BEFORE UPDATE ON durable.scope
     FOR EACH ROW EXECUTE FUNCTION durable.guard_scope_change();
-CREATE TRIGGER scope_is_permanent
+CREATE TRIGGER scope_no_delete_trg
     BEFORE DELETE OR TRUNCATE ON durable.scope
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
@@ -79,7 +79,7 @@ COMMENT ON COLUMN durable.contract.max_age IS 'No attempt begins later than this
 COMMENT ON COLUMN durable.contract.notify_on_completion IS 'The application is told when a Work has ended.';
 COMMENT ON COLUMN durable.contract.attempt_offsets IS 'Attempt plan: when each attempt is due, in microseconds from acceptance on.';
 
-CREATE INDEX contract_of_name ON durable.contract (name, version);
+CREATE INDEX contract_name_version_idx ON durable.contract (name, version);
 
 CREATE TABLE durable.worker
 (
@@ -92,12 +92,12 @@ CREATE TABLE durable.worker
     drain_requested_at timestamptz,
     stopped_at         timestamptz,
     CONSTRAINT worker_pk PRIMARY KEY (worker_id),
-    CONSTRAINT worker_display_name_length CHECK (length(display_name) BETWEEN 1 AND 200)
+    CONSTRAINT worker_display_name_check CHECK (length(display_name) BETWEEN 1 AND 200)
 );
 
 COMMENT ON COLUMN durable.worker.idle_until IS 'Until then the worker listens and has nothing to do: acceptances notify it.';
 
-CREATE INDEX worker_idle ON durable.worker (idle_until) WHERE idle_until IS NOT NULL;
+CREATE INDEX worker_idle_until_idx ON durable.worker (idle_until) WHERE idle_until IS NOT NULL;
 
 -- Written once; again only when the Work fails, is canceled, is run again, or loses its payload to retention.
 CREATE TABLE durable.work
@@ -136,7 +136,7 @@ COMMENT ON COLUMN durable.work.headers IS 'Names and values in turns, as the acc
 COMMENT ON COLUMN durable.work.payload IS 'Null after retention: then only the identity is remembered.';
 
 -- The few that failed or were canceled, for operators and for retention.
-CREATE INDEX work_without_effect ON durable.work (scope_key, work_id) WHERE final_state IS NOT NULL AND payload IS NOT NULL;
+CREATE INDEX work_final_state_idx ON durable.work (scope_key, work_id) WHERE final_state IS NOT NULL AND payload IS NOT NULL;
 
 CREATE TABLE durable.dispatch
 (
@@ -179,14 +179,14 @@ COMMENT ON COLUMN durable.dispatch.rank IS 'Nine less the priority: the lowest g
 COMMENT ON COLUMN durable.dispatch.ambiguous IS 'An earlier effect is possible: an unresolved permit, or a restored store. Then the Work ends neither as failed nor as canceled.';
 
 -- Lane by lane: one contract of one tenant at one rank, by due time. Work of another epoch is another part of the index.
-CREATE INDEX dispatch_ready ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
+CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
 -- By owner and not by time of expiry: a renewal changes no index.
-CREATE INDEX dispatch_leased ON durable.dispatch (lease_owner) WHERE state = 'leased';
+CREATE INDEX dispatch_leased_idx ON durable.dispatch (lease_owner) WHERE state = 'leased';
 -- When the last moment of a Work has passed before it was taken, it is ended: only those that have one are here.
-CREATE INDEX dispatch_expiring ON durable.dispatch (epoch_no, least(deadline_at, start_deadline_at))
+CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, start_deadline_at))
     WHERE state = 'ready' AND least(deadline_at, start_deadline_at) IS NOT NULL;
-CREATE INDEX dispatch_suspended ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
-CREATE INDEX dispatch_to_ask ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
+CREATE INDEX dispatch_suspended_idx ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
+CREATE INDEX dispatch_reconcile_idx ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 
 -- One row for each effect that was allowed, committed before the effect.
 CREATE TABLE durable.permit
@@ -241,7 +241,7 @@ BEGIN
 END
 $$;
 
-CREATE TRIGGER end_leaves_a_notice
+CREATE TRIGGER dispatch_completion_event_trg
     AFTER DELETE ON durable.dispatch
     FOR EACH ROW WHEN (OLD.notify_on_completion) EXECUTE FUNCTION durable.insert_completion_event();
 
@@ -272,24 +272,24 @@ CREATE TABLE durable.operator_command
     affected          bigint      NOT NULL,
     performed_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT operator_command_pk PRIMARY KEY (scope_key, command_id),
-    CONSTRAINT operator_command_id_length CHECK (length(command_id) BETWEEN 1 AND 200),
-    CONSTRAINT operator_command_fingerprint_length CHECK (octet_length(fingerprint) = 32),
-    CONSTRAINT operator_command_actor_length CHECK (length(actor) BETWEEN 1 AND 200),
-    CONSTRAINT operator_command_reason_length CHECK (length(reason) BETWEEN 1 AND 2000)
+    CONSTRAINT operator_command_command_id_check CHECK (length(command_id) BETWEEN 1 AND 200),
+    CONSTRAINT operator_command_fingerprint_check CHECK (octet_length(fingerprint) = 32),
+    CONSTRAINT operator_command_actor_check CHECK (length(actor) BETWEEN 1 AND 200),
+    CONSTRAINT operator_command_reason_check CHECK (length(reason) BETWEEN 1 AND 2000)
 );
 
 COMMENT ON TABLE durable.operator_command IS 'A decision of a person or a reconciler, by its own id: sent twice, it is done once.';
-CREATE INDEX operator_command_by_age ON durable.operator_command (scope_key, performed_at);
+CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at);
 
 COMMENT ON COLUMN durable.operator_command.affected IS 'How many Works it has changed.';
 
-CREATE TRIGGER work_event_is_not_rewritten
+CREATE TRIGGER work_event_immutable_trg
     BEFORE UPDATE OR TRUNCATE ON durable.work_event
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
-CREATE TRIGGER permit_facts_are_not_rewritten
+CREATE TRIGGER permit_immutable_trg
     BEFORE UPDATE OF granted_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner ON durable.permit
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
-CREATE TRIGGER permit_is_not_truncated
+CREATE TRIGGER permit_no_truncate_trg
     BEFORE TRUNCATE ON durable.permit
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
@@ -306,7 +306,7 @@ $$
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I FORCE ROW LEVEL SECURITY', scope_owned);
-                EXECUTE format('CREATE POLICY named_scopes ON durable.%I USING ((scope_key = ANY '
+                EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '
                     '((SELECT nullif(current_setting(''durable.scopes'', true), '''')::bigint[])::bigint[])) IS TRUE)',
                     scope_owned);
             END LOOP;

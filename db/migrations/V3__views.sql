@@ -3,7 +3,7 @@ SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds')
 
 -- The one thing that is seen across tenants: no payload, no name, no key of the application. A view and not a function,
 -- because PostgreSQL plans it into the statement that asks. It reads with the rights of its owner, who needs this policy.
-CREATE POLICY places_of_every_scope ON durable.dispatch FOR SELECT TO CURRENT_USER USING (true);
+CREATE POLICY owner_select ON durable.dispatch FOR SELECT TO CURRENT_USER USING (true);
 
 CREATE VIEW durable.dispatch_queue AS
 SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
@@ -12,7 +12,7 @@ FROM durable.dispatch;
 
 COMMENT ON VIEW durable.dispatch_queue IS 'Where there is something to do, in every scope. For the dispatcher.';
 
-CREATE POLICY notices_of_every_scope ON durable.completion_event FOR SELECT TO CURRENT_USER USING (true);
+CREATE POLICY owner_select ON durable.completion_event FOR SELECT TO CURRENT_USER USING (true);
 
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, attempts
@@ -20,7 +20,7 @@ FROM durable.completion_event;
 
 COMMENT ON VIEW durable.due_completion_event IS 'Ends that applications have to be told of, in every scope. For the dispatcher.';
 
-CREATE POLICY listing_of_every_scope ON durable.scope FOR SELECT TO CURRENT_USER USING (true);
+CREATE POLICY owner_select ON durable.scope FOR SELECT TO CURRENT_USER USING (true);
 
 CREATE VIEW durable.all_scopes AS
 SELECT scope_key, scope_id, created_at, disabled_at, disabled_by, disable_reason
@@ -50,12 +50,12 @@ WHERE w.payload IS NOT NULL;
 COMMENT ON VIEW durable.work_state IS 'State of each Work: that of dispatch until it ends, then that of work; otherwise it succeeded.';
 
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'accepted' AS event,
+SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
        NULL::text AS code, NULL::text AS actor, NULL::text AS reason
 FROM durable.work w
 WHERE w.payload IS NOT NULL
 UNION ALL
-SELECT p.scope_key, p.work_id, p.granted_at, p.lease_generation, 1, 'permitted', NULL, NULL, NULL
+SELECT p.scope_key, p.work_id, p.granted_at, p.lease_generation, 1, 'claimed', NULL, NULL, NULL
 FROM durable.permit p
 WHERE p.lease_owner IS NOT NULL
 UNION ALL

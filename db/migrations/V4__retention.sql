@@ -11,7 +11,7 @@ CREATE FUNCTION durable.first_id_at(moment timestamptz) RETURNS uuid
 COMMENT ON FUNCTION durable.first_id_at(timestamptz) IS 'The smallest id that a Work accepted at this moment can have.';
 
 -- FORCE binds the owner as well: it sees the rows of one scope at a time.
-CREATE FUNCTION durable.show_next_scope(from_scope bigint) RETURNS bigint
+CREATE FUNCTION durable.enter_next_scope(from_scope bigint) RETURNS bigint
     LANGUAGE plpgsql
     SET search_path = ''
 AS
@@ -65,7 +65,7 @@ BEGIN
         RAISE EXCEPTION 'Only Work that has ended can be removed' USING ERRCODE = 'invalid_parameter_value';
     END IF;
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := durable.show_next_scope(from_scope);
+    scope := durable.enter_next_scope(from_scope);
     -- An applied permit is a Work that succeeded; all others that have ended say so themselves. Each part is ordered and
     -- limited by itself, so that nothing is read beyond the batch.
     seen := ARRAY((SELECT p.work_id
@@ -129,7 +129,7 @@ DECLARE
 BEGIN
     PERFORM durable.check_retention(keep_seconds, 604800, max_rows);
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := durable.show_next_scope(from_scope);
+    scope := durable.enter_next_scope(from_scope);
     seen := ARRAY(SELECT w.work_id
                   FROM durable.work w
                   WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < too_young

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * One entry of a Work's history: a step of its life, an operator's decision, or a late report that
- * changed nothing ({@code quarantined}).
+ * changed nothing ({@code late_outcome}).
  *
  * @param recordedAt when it was written
  * @param event what happened, such as {@code permitted}

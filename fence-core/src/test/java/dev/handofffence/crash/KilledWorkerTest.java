@@ -116,7 +116,7 @@ class KilledWorkerTest {
       assertThat(scene.rescue().suspended()).isEqualTo(1);
 
       assertThat(scene.store.history(scene.work(safety)))
-          .endsWith("permitted unresolved:prepared_earlier suspended:prepared_earlier");
+          .endsWith("claimed unresolved:prepared_earlier suspended:prepared_earlier");
       assertThat(scene.permits(safety)).isEqualTo("no_effect unresolved");
       assertThat(scene.effects(safety)).isZero();
     }

@@ -163,7 +163,7 @@ class PausedWorkerTest {
   private void assertEnded(ProviderSafety safety, String state, int effects, String late) {
     assertThat(scene.state(safety)).isEqualTo(state);
     assertThat(scene.effects(safety)).isEqualTo(effects);
-    assertThat(scene.store.history(scene.work(safety))).contains(" quarantined");
+    assertThat(scene.store.history(scene.work(safety))).contains(" late_outcome");
     assertThat(scene.permits(safety))
         .isEqualTo(state.equals("succeeded") ? late + " applied" : late);
   }

@@ -260,7 +260,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem schemaAfter(String sql) {
-    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
+    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
     database.execute(sql);
     return StoreAdministration.of(database.owner()).status().schema().problem().orElseThrow();
   }

@@ -28,7 +28,7 @@ class LockOrderTest extends HandoffFixture {
   /** So that the store row can contradict itself, which its constraint rules out. */
   @BeforeAll
   void dropTheConstraint() {
-    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
+    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
   }
 
   @AfterAll

@@ -22,7 +22,7 @@ class RefusalOrderTest extends HandoffFixture {
   /** So that the store row can contradict itself, which its constraint rules out. */
   @BeforeAll
   void dropTheConstraint() {
-    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
+    database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
   }
 
   @AfterEach
@@ -57,7 +57,7 @@ class RefusalOrderTest extends HandoffFixture {
       throws Exception {
     try (DurableDatabase damaged = DurableDatabase.create()) {
       damaged.execute(
-          "DROP POLICY named_scopes ON %1$s; CREATE POLICY seen ON %1$s FOR SELECT USING (true)"
+          "DROP POLICY scope_isolation ON %1$s; CREATE POLICY seen ON %1$s FOR SELECT USING (true)"
               .formatted(row.table()));
       PermittedWork hidden = PermittedWork.create(damaged);
       try (CallerSession session = CallerSession.open(damaged)) {

@@ -23,7 +23,7 @@ class RestrictedRoleTest extends HandoffFixture {
       strings = {
         "CREATE TABLE durable.mine (n integer)",
         "ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY",
-        "DROP POLICY named_scopes ON durable.work",
+        "DROP POLICY scope_isolation ON durable.work",
         "DROP FUNCTION durable.reject_change() CASCADE",
         "SET row_security = off; SELECT count(*) FROM durable.work",
         "UPDATE durable.store SET active_epoch = gen_random_uuid()",

@@ -189,7 +189,7 @@ class CommandIdentityTest {
       assertDone(racer.get(300, TimeUnit.SECONDS));
     }
 
-    assertThat(scene.store.history(work)).isEqualTo("accepted cancel:canceled canceled:cancel");
+    assertThat(scene.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");
   }
 
   @Test

@@ -124,7 +124,7 @@ class DisableScopeTest {
 
     assertThat(scene.store.state(work)).isEqualTo("suspended/scope_disabled");
     assertThat(scene.store.permits(work)).isEqualTo("unresolved");
-    assertThat(scene.store.history(work)).contains("quarantined:succeeded");
+    assertThat(scene.store.history(work)).contains("late_outcome:succeeded");
   }
 
   @Test

@@ -54,7 +54,7 @@ class EpochReleaseTest {
     assertDone(release(false));
 
     assertThat(scene.store.state(work)).isEqualTo("ready");
-    assertThat(scene.store.history(work)).isEqualTo("accepted release:ready");
+    assertThat(scene.store.history(work)).isEqualTo("enqueued release:ready");
     scene.end(scene.lease(scope, work), Exit.SUCCEEDED);
     assertThat(scene.store.state(work)).isEqualTo("succeeded");
   }
@@ -114,7 +114,7 @@ class EpochReleaseTest {
 
     assertThat(scene.store.state(work)).isEqualTo("succeeded");
     assertThat(scene.store.permits(work)).isEqualTo("applied");
-    assertThat(scene.store.history(work)).isEqualTo("accepted resolve:succeeded succeeded:resolve");
+    assertThat(scene.store.history(work)).isEqualTo("enqueued resolve:succeeded succeeded:resolve");
   }
 
   /** What was restored may have run again since the backup, and succeeded. */

@@ -36,14 +36,14 @@ class HistoryTest {
 
   @ParameterizedTest
   @CsvSource({
-    "READY,                  accepted",
-    "LEASED,                 accepted permitted",
-    "READY_IN_DOUBT,         accepted permitted unresolved:lost",
-    "LEASED_IN_DOUBT,        accepted permitted unresolved:lost permitted",
-    "SUSPENDED_FOR_CONTRACT, accepted permitted no_effect:lost suspended:lost",
-    "SUCCEEDED,              accepted permitted succeeded",
-    "FAILED,                 accepted permitted no_effect:refused failed:refused",
-    "CANCELED,               accepted cancel:canceled canceled:cancel"
+    "READY,                  enqueued",
+    "LEASED,                 enqueued claimed",
+    "READY_IN_DOUBT,         enqueued claimed unresolved:lost",
+    "LEASED_IN_DOUBT,        enqueued claimed unresolved:lost claimed",
+    "SUSPENDED_FOR_CONTRACT, enqueued claimed no_effect:lost suspended:lost",
+    "SUCCEEDED,              enqueued claimed succeeded",
+    "FAILED,                 enqueued claimed no_effect:refused failed:refused",
+    "CANCELED,               enqueued cancel:canceled canceled:cancel"
   })
   void everyChange_isToldOnce(At at, String history) {
     UUID work = scene.workAt(at, scope, KEYED);
@@ -59,7 +59,7 @@ class HistoryTest {
 
     assertThat(scene.find(scope, work).orElseThrow().history())
         .extracting(entry -> entry.event() + " " + entry.leaseGeneration())
-        .containsExactly("accepted 0", "permitted 1", "unresolved 1", "permitted 2", "succeeded 2");
+        .containsExactly("enqueued 0", "claimed 1", "unresolved 1", "claimed 2", "succeeded 2");
   }
 
   @Test
@@ -71,7 +71,7 @@ class HistoryTest {
     scene.end(claim, Exit.UNKNOWN);
 
     assertThat(scene.store.history(work))
-        .isEqualTo("accepted permitted succeeded quarantined:lost");
+        .isEqualTo("enqueued claimed succeeded late_outcome:lost");
   }
 
   @Test
@@ -80,15 +80,15 @@ class HistoryTest {
     scene.store.database.unchecked(
         """
         INSERT INTO durable.work_event (recorded_at, scope_key, lease_generation, work_id, event)
-            SELECT recorded_at + interval '1 day' * n, scope_key, 2, work_id, 'quarantined'
+            SELECT recorded_at + interval '1 day' * n, scope_key, 2, work_id, 'late_outcome'
             FROM (SELECT * FROM durable.work_history WHERE work_id = '%s' LIMIT 1) AS first, generate_series(1, 99) AS n
         """
             .formatted(work));
 
     assertThat(events(work))
         .hasSize(100)
-        .startsWith("permitted", "quarantined")
-        .endsWith("quarantined");
+        .startsWith("claimed", "late_outcome")
+        .endsWith("late_outcome");
   }
 
   private List<String> events(UUID work) {

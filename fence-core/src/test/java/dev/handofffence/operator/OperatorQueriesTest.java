@@ -125,7 +125,7 @@ class OperatorQueriesTest {
         .containsExactly(PermitState.UNRESOLVED);
     assertThat(details.history())
         .extracting(WorkHistoryEntry::event)
-        .containsExactly("accepted", "permitted", "unresolved", "suspended");
+        .containsExactly("enqueued", "claimed", "unresolved", "suspended");
     assertThat(scene.find(Store.newScope(), work)).isEmpty();
   }
 
@@ -159,7 +159,7 @@ class OperatorQueriesTest {
 
   @Test
   void unusableStore_isAProblemOfReadingToo() {
-    scene.store.database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions");
+    scene.store.database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
     scene.store.database.execute(
         "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
     WorkOperator operator = scene.operator();

@@ -185,7 +185,7 @@ class CallersTransactionTest {
     acceptance.enqueue(request("c1", "k1", "one")).orElseThrow();
     String before = fixture.contents();
     database.execute(
-        "ALTER TABLE durable.store DROP CONSTRAINT store_versions; UPDATE durable.store SET "
+        "ALTER TABLE durable.store DROP CONSTRAINT store_versions_check; UPDATE durable.store SET "
             + change);
 
     assertThat(acceptance.enqueue(request("c2", "k2", "two")).isSuccess()).isFalse();

@@ -167,7 +167,7 @@ class RowLevelSecurityTest {
                               WHERE a.attrelid = k.conrelid AND a.attname = 'scope_key')
                   AND first.attname <> 'scope_key'
                 """))
-        .isEqualTo("scope_id_is_used_once");
+        .isEqualTo("scope_scope_id_key");
   }
 
   private void assertUntouchable(String table, String bound) throws SQLException {

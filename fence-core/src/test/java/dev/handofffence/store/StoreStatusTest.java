@@ -93,7 +93,7 @@ class StoreStatusTest {
   @Test
   void olderSchema_requiresAnUpgrade() {
     database.execute(
-        "ALTER TABLE durable.store DROP CONSTRAINT store_versions;"
+        "ALTER TABLE durable.store DROP CONSTRAINT store_versions_check;"
             + " UPDATE durable.store SET schema_version = 0, min_writer_version = 0, min_reader_version = 0");
 
     assertThat(administration.status().schema()).isEqualTo(SchemaState.UPGRADE_REQUIRED);
@@ -128,7 +128,7 @@ class StoreStatusTest {
           ALTER TABLE durable.permit RENAME COLUMN settled_at TO gone | permit: column settled_at is missing
           ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY        | work: row-level security is not forced
           ALTER TABLE durable.dispatch NO FORCE ROW LEVEL SECURITY   | dispatch: row-level security is not forced
-          ALTER TABLE durable.scope DISABLE TRIGGER scope_change_takes_the_scope_lock | scope: trigger scope_change_takes_the_scope_lock is disabled
+          ALTER TABLE durable.scope DISABLE TRIGGER scope_lock_trg | scope: trigger scope_lock_trg is disabled
           SET session_replication_role = replica; DELETE FROM durable.store | store: the row is absent
           """)
   void schemaChangedByHand_isInconsistentAndSaysWhere(String change, String finding) {

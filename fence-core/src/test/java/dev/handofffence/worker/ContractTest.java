@@ -139,7 +139,7 @@ class ContractTest {
   private static void assertLeftToOthers(UUID work, String code) {
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.permits(work)).isEqualTo("no_effect");
-    assertThat(store.history(work)).isEqualTo("accepted permitted no_effect:" + code);
+    assertThat(store.history(work)).isEqualTo("enqueued claimed no_effect:" + code);
     assertThat(store.dispatch(work, "attempt")).as("costs no attempt").isEqualTo("0");
   }
 

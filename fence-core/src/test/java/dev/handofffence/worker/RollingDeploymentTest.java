@@ -70,7 +70,7 @@ class RollingDeploymentTest {
         .returns(0, RunResult::suspended)
         .returns(Optional.empty(), RunResult::stoppedBy);
     assertThat(store.state(work)).isEqualTo("ready");
-    assertThat(store.history(work)).isEqualTo("accepted");
+    assertThat(store.history(work)).isEqualTo("enqueued");
     assertThat(store.isDispatched(work)).isTrue();
   }
 

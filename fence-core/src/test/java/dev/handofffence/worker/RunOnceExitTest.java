@@ -61,7 +61,7 @@ class RunOnceExitTest {
     assertThat(seen).extracting(WorkContext::attempt).containsExactly(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("applied");
-    assertThat(store.history(work)).isEqualTo("accepted permitted succeeded");
+    assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded");
     assertThat(store.isDispatched(work)).isFalse();
     assertThat(
             store.database.queryValue(
@@ -99,7 +99,7 @@ class RunOnceExitTest {
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo(permit);
-    assertThat(store.history(work)).isEqualTo("accepted permitted " + event);
+    assertThat(store.history(work)).isEqualTo("enqueued claimed " + event);
     assertThat(store.isDispatched(work)).isEqualTo(!state.equals("failed"));
   }
 

@@ -247,7 +247,7 @@ class RunOnceTest {
 
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
 
-    assertThat(store.history(work)).doesNotContain("quarantined");
+    assertThat(store.history(work)).doesNotContain("late_outcome");
   }
 
   private static Worker.Builder onExecutor(

@@ -76,7 +76,7 @@ class WorkerConnectionsTest {
         WorkerFixture.untilHealthy(host);
       }
     }
-    assertThat(store.history(work)).isEqualTo("accepted permitted succeeded");
+    assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded");
   }
 
   @Test

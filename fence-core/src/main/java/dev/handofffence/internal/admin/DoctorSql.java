@@ -42,7 +42,7 @@ final class DoctorSql {
                     where n.nspname = 'durable' and g.grantee <> f.proowner),
                   services as (
                     select g.grantee as oid,
-                      case when bool_or(g.object = 'notice' and g.privilege_type = 'DELETE') then 'runtime'
+                      case when bool_or(g.object = 'completion_event' and g.privilege_type = 'DELETE') then 'runtime'
                         when bool_or(g.object = 'dispatch' and g.privilege_type = 'DELETE') then 'operator'
                         when bool_or(g.object = 'remove_workers') then 'retention'
                         when bool_or(g.object = 'due_completion_event') then 'dispatcher'

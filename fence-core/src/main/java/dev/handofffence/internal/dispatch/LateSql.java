@@ -145,7 +145,7 @@ final class LateSql {
                             SCOPE_KEY,
                             column(OWN_PERMIT, PERMIT.LEASE_GENERATION),
                             WORK_ID,
-                            inline("quarantined"),
+                            inline("late_outcome"),
                             when(REPORTED_CODE.eq(inline("")), inline(TransitionSql.SUCCEEDED))
                                 .otherwise(REPORTED_CODE))
                         .from(OWN_PERMIT)

@@ -105,7 +105,7 @@ class LateOutcomeTest {
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("applied");
-    assertThat(store.history(work)).isEqualTo("accepted permitted succeeded quarantined:code");
+    assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded late_outcome:code");
   }
 
   @Test
@@ -118,7 +118,7 @@ class LateOutcomeTest {
     assertThat(store.state(work)).isEqualTo("leased");
     assertThat(store.permits(work)).isEqualTo("unresolved admitted");
     assertThat(store.history(work))
-        .isEqualTo("accepted permitted unresolved:lease_expired permitted quarantined:succeeded");
+        .isEqualTo("enqueued claimed unresolved:lease_expired claimed late_outcome:succeeded");
   }
 
   @Test
@@ -138,7 +138,7 @@ class LateOutcomeTest {
             store.database.queryValue(
                 "SELECT count(result) FROM durable.permit WHERE work_id = '" + work + "'"))
         .isEqualTo("1");
-    assertThat(store.history(work)).endsWith("succeeded quarantined:succeeded");
+    assertThat(store.history(work)).endsWith("succeeded late_outcome:succeeded");
   }
 
   /** It says what the end of the lease has said already, and why: operators may want to know. */
@@ -153,7 +153,7 @@ class LateOutcomeTest {
 
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
     assertThat(store.permits(work)).isEqualTo("unresolved");
-    assertThat(store.history(work)).endsWith("suspended:lease_expired quarantined:code");
+    assertThat(store.history(work)).endsWith("suspended:lease_expired late_outcome:code");
   }
 
   /** It speaks for its own permit; there may be other reasons to doubt. */
@@ -166,7 +166,7 @@ class LateOutcomeTest {
 
     assertThat(store.permits(work)).isEqualTo("no_effect admitted");
     assertThat(store.dispatch(work, "ambiguous")).isEqualTo("t");
-    assertThat(store.history(work)).contains("quarantined:code");
+    assertThat(store.history(work)).contains("late_outcome:code");
   }
 
   @Test

@@ -59,7 +59,7 @@ class OverdueTest {
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo("unresolved");
-    assertThat(store.history(work)).startsWith("accepted permitted unresolved:lease_expired");
+    assertThat(store.history(work)).startsWith("enqueued claimed unresolved:lease_expired");
     assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
     assertThat(settleOverdue()).isEmpty();
   }
@@ -142,7 +142,7 @@ class OverdueTest {
     assertThat(settleOverdue()).containsExactly(NextState.FAILED);
 
     assertThat(store.state(work)).isEqualTo("failed");
-    assertThat(store.history(work)).isEqualTo("accepted failed:" + code);
+    assertThat(store.history(work)).isEqualTo("enqueued failed:" + code);
     assertThat(store.permits(work)).isEqualTo("null");
   }
 

@@ -71,7 +71,7 @@ class PlansTest {
       end(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
 
       assertThat(usedIndexes(store, worker.connection))
-          .isEqualTo("dispatch_pk dispatch_ready work_pk");
+          .isEqualTo("dispatch_pk dispatch_ready_idx work_pk");
     }
   }
 

@@ -145,8 +145,8 @@ final class Labels {
   /** Says what an entry of the history means. */
   static String event(String event) {
     return switch (event) {
-      case "accepted" -> "Accepted";
-      case "permitted" -> "An attempt began and may call the provider";
+      case "enqueued" -> "Accepted";
+      case "claimed" -> "An attempt began and may call the provider";
       case "succeeded", "applied" -> "The effect happened";
       case "no_effect" -> "The attempt ended without an effect";
       case "unresolved" -> "The attempt ended; whether it had an effect is not known";
@@ -159,7 +159,7 @@ final class Labels {
       case "resolve" -> "Settled by a person";
       case "reconcile" -> "Settled by asking the provider";
       case "disable_scope" -> "Its scope was disabled";
-      case "quarantined" -> "A late report that changed nothing";
+      case "late_outcome" -> "A late report that changed nothing";
       default -> event;
     };
   }

@@ -153,7 +153,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Event.class)
         .anyMatch(
             event ->
-                event.event().equals("quarantined") && event.generation() == permit.generation());
+                event.event().equals("late_outcome") && event.generation() == permit.generation());
   }
 
   /**
