@@ -1,79 +1,81 @@
 package dev.handofffence.store;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * How long Work, commands and workers are kept, by the database's clock. Immutable.
+ * Specifies what {@link WorkStore#purge} keeps. Ages are measured by the database clock.
  *
- * @param work how long a Work is kept after its last history entry, with its history, permits and
- *     result, and a worker after it was last heard of; {@link #MIN_WORK_TTL} at least
- * @param keys how long after its acceptance a command is recognised, and in any case as long as its
- *     Work is kept; longer than the Work, and {@link #MIN_KEY_TTL} at least. Publish it to those
- *     who repeat commands: afterwards the same command is a new one, with a new effect
- * @param states the states whose Work is removed: none but succeeded, failed and canceled
+ * <p>A key is always kept at least as long as its job. Once the key is removed, enqueueing it again
+ * creates a new job with a new effect, so keep keys for longer than any client retries.
+ *
+ * @param work how long a finished job is kept after its last history entry, and a worker after its
+ *     last heartbeat; at least one hour
+ * @param keys how long an idempotency key is kept after enqueueing; at least seven days, and longer
+ *     than {@code work}
+ * @param states the final states of the jobs to remove
  */
 public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> states) {
-
-  /** A worker that was stopped for an hour still has its late report kept beside the Work. */
+  /** The minimum retention for jobs: one hour, so that late outcomes can still be recorded. */
   public static final Duration MIN_WORK_TTL = Duration.ofHours(1);
 
-  /** Commands are repeated for days when a queue or a client was down. */
+  /** The minimum retention for keys: seven days, because clients may retry days after an outage. */
   public static final Duration MIN_KEY_TTL = Duration.ofDays(7);
 
   /**
-   * Checks the values.
+   * Creates a policy.
    *
-   * @param work how long a Work is kept after its last history entry, with its history, permits and
-   *     result, and a worker after it was last heard of; {@link #MIN_WORK_TTL} at least
-   * @param keys how long after its acceptance a command is recognised, and in any case as long as
-   *     its Work is kept; longer than the Work, and {@link #MIN_KEY_TTL} at least. Publish it to
-   *     those who repeat commands: afterwards the same command is a new one, with a new effect
-   * @param states the states whose Work is removed: none but succeeded, failed and canceled
-   * @throws FenceException DUR100 when a window is too short, the identities' is not the longer
-   *     one, or a state is not final
+   * @param work the retention for finished jobs
+   * @param keys the retention for idempotency keys
+   * @param states the final states of the jobs to remove
+   * @throws FenceException DUR100 if a duration is too short, or {@code states} is empty or
+   *     contains a state that is not final
    */
   public RetentionPolicy {
     states = Set.copyOf(states);
     if (work.compareTo(MIN_WORK_TTL) < 0) {
-      throw invalid("work window is " + work + "; it must be at least " + MIN_WORK_TTL);
+      throw Arguments.invalid(
+          "work TTL must be at least 1 hour, but was " + Arguments.format(work));
     }
     if (keys.compareTo(MIN_KEY_TTL) < 0) {
-      throw invalid("identity window is " + keys + "; it must be at least " + MIN_KEY_TTL);
+      throw Arguments.invalid("key TTL must be at least 7 days, but was " + Arguments.format(keys));
     }
     if (keys.compareTo(work) <= 0) {
-      throw invalid("identity window " + keys + " is not longer than that of Work, " + work);
+      throw Arguments.invalid(
+          "key TTL must be longer than the work TTL of %s, but was %s"
+              .formatted(Arguments.format(work), Arguments.format(keys)));
     }
     if (states.isEmpty() || !states.stream().allMatch(WorkState::isTerminal)) {
-      throw invalid("states are " + states + "; allowed are SUCCEEDED, FAILED and CANCELED");
+      throw Arguments.invalid(
+          "states must be one or more of SUCCEEDED, FAILED and CANCELED, but was " + states);
     }
   }
 
   /**
-   * {@return a policy that removes Work of every final state}
+   * {@return a policy that removes succeeded, failed and canceled jobs}
    *
-   * @param work how long ended Work is kept
-   * @param keys how long commands are recognised
+   * @param work how long a finished job is kept after its last history entry, and a worker after
+   *     its last heartbeat; at least one hour
+   * @param keys how long an idempotency key is kept after enqueueing; at least seven days, and
+   *     longer than {@code work}
+   * @throws FenceException DUR100 if a duration is too short
    */
-  public static RetentionPolicy of(Duration work, Duration identities) {
+  public static RetentionPolicy of(Duration work, Duration keys) {
     return new RetentionPolicy(
-        work, identities, EnumSet.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED));
+        work, keys, EnumSet.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED));
   }
 
   /**
-   * {@return the same policy for Work of these states alone}
+   * {@return a copy of this policy that removes only jobs in the given states}
    *
-   * @param removed none but succeeded, failed and canceled
+   * @param states one or more of SUCCEEDED, FAILED and CANCELED
+   * @throws FenceException DUR100 if the set is empty or contains another state
    */
-  public RetentionPolicy onlyStates(Set<WorkState> removed) {
-    return new RetentionPolicy(work, keys, removed);
-  }
-
-  private static FenceException invalid(String observed) {
-    return new FenceException(Problem.INVALID_REQUEST, observed);
+  public RetentionPolicy onlyStates(Set<WorkState> states) {
+    return new RetentionPolicy(work, keys, states);
   }
 }

@@ -1,18 +1,14 @@
 package dev.handofffence.store;
 
-import java.util.Objects;
-import java.util.Optional;
-
 /**
- * The result of one pass of retention.
+ * The result of one call to {@link WorkStore#purge}.
  *
- * @param examined Works and identities that it looked at
- * @param removedWork Works that are gone, with history, permits and result
- * @param removedKeys acceptances that are forgotten: the same command would be a new one
- * @param removedCommands operators' commands that are forgotten
- * @param removedWorkers workers that are forgotten: a pass that starts at the beginning looks for
- *     them first
- * @param next where the next pass goes on; empty when everything was looked at
+ * @param examined the number of jobs and keys that were considered for removal
+ * @param removedWork the number of jobs whose payload, result and history were removed
+ * @param removedKeys the number of idempotency keys removed
+ * @param removedCommands the number of operator commands removed
+ * @param removedWorkers the number of inactive workers removed
+ * @param complete false if the purge stopped early and should be called again
  */
 public record RetentionResult(
     long examined,
@@ -20,20 +16,4 @@ public record RetentionResult(
     long removedKeys,
     long removedCommands,
     long removedWorkers,
-    Optional<RetentionPosition> next) {
-
-  /**
-   * Checks the values.
-   *
-   * @param examined Works and identities that it looked at
-   * @param removedWork Works that are gone, with history, permits and result
-   * @param removedKeys acceptances that are forgotten: the same command would be a new one
-   * @param removedCommands operators' commands that are forgotten
-   * @param removedWorkers workers that are forgotten: a pass that starts at the beginning looks for
-   *     them first
-   * @param next where the next pass goes on; empty when everything was looked at
-   */
-  public RetentionResult {
-    Objects.requireNonNull(next, "next");
-  }
-}
+    boolean complete) {}

@@ -9,73 +9,140 @@ import java.util.UUID;
 import javax.sql.DataSource;
 
 /**
- * Deploys the schema of a store, and looks after it. Opens a connection for each call. Thread-safe.
+ * Administers a store, the {@code durable} schema of one database: migrations, grants, epoch
+ * rotation, retention and health checks.
+ *
+ * <pre>{@code
+ * WorkStore store = WorkStore.of(ownerDataSource).deploy();
+ * store.check().forEach(finding -> log.warn("{} {}", finding.message(), finding.fix()));
+ *
+ * RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(400));
+ * store.purge(policy, Duration.ofMinutes(10));
+ * }</pre>
+ *
+ * <p>Instances are thread-safe. Each call borrows a connection and commits its own transactions. It
+ * throws {@link FenceException} DUR103 if the database is unreachable or older than PostgreSQL 16,
+ * and {@link org.jooq.exception.DataAccessException} for other database errors.
  */
 public interface WorkStore {
-
   /**
-   * Returns the store in a database.
+   * Returns the store in a database, without connecting to it.
    *
-   * @param owner the login that owns the schema; with one login for everything, that one
+   * @param dataSource connects as the schema owner; the retention role is sufficient for {@link
+   *     #purge}
+   * @return the store
    */
-  static WorkStore of(DataSource owner) {
-    return new DefaultWorkStore(owner, Optional.empty());
+  static WorkStore of(DataSource dataSource) {
+    return new DefaultWorkStore(dataSource, Optional.empty());
   }
 
   /**
-   * Sets restricted logins for {@link #deploy}, for a hardened set-up; by default the owner's login
-   * does everything. A store remembers them: later deployments grant them what a newer schema adds.
+   * Sets the restricted roles to which {@link #deploy} grants privileges. By default, {@code
+   * deploy} updates the roles of the previous deployment; if there are none, the owner role is used
+   * for everything.
+   *
+   * @param roles existing roles, none of which is the schema owner
+   * @return a new instance that uses these roles
    */
-  WorkStore roles(DatabaseRoles logins);
+  WorkStore roles(DatabaseRoles roles);
 
   /**
-   * Applies pending migrations and grants privileges to the configured roles. Any number of
-   * processes may call it at once. Needs Flyway.
+   * Applies pending migrations and grants privileges to the restricted roles. Any number of
+   * processes may call it concurrently. Requires Flyway on the class path.
    *
    * <p>A new store records its migrations in {@code durable.durable_schema_history}. A store that
    * was created with plain Flyway keeps its history table, whatever its name and schema. A store
    * without such a table is only validated.
    *
-   * @throws FenceException DUR103 when the database cannot be reached, DUR401 when the schema is
-   *     too old and has no history table, DUR402 when a newer version has migrated it
+   * @return this store
+   * @throws FenceException DUR401 if the schema is too old and has no history table; DUR402 if it
+   *     is too new for this library
+   * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
+   *     row-level security; no privileges are changed
    */
   WorkStore deploy();
 
-  /** Returns the id that the first migration gave the database. */
+  /**
+   * {@return the random id that the first migration assigned to this store}
+   *
+   * @throws FenceException DUR400 to DUR403 if the schema is missing, incompatible or inconsistent
+   */
   UUID storeId();
 
-  /** Returns the epoch that is active; empty before the first deployment. */
+  /** {@return the active epoch, or empty before the first deployment} */
   Optional<UUID> epoch();
 
   /**
-   * Locks out every process that was started before, which is needed after a restore. Work that was
-   * accepted before waits until it is released.
+   * Activates a new epoch, waiting up to one minute for open transactions.
    *
-   * @param actor who decides, 1 to 200 characters
-   * @param reason why, 1 to 2,000 characters
+   * @param actor who rotates the epoch, 1 to 200 characters
+   * @param reason the reason for the rotation, 1 to 2,000 characters
    * @return the new epoch
+   * @throws FenceException as described for {@link #rotateEpoch(String, String, Duration)}
    */
-  UUID rotateEpoch(String actor, String reason);
+  default UUID rotateEpoch(String actor, String reason) {
+    return rotateEpoch(actor, reason, Duration.ofMinutes(1));
+  }
 
-  /** Looks for what is wrong with schema, epoch and grants; empty when nothing is. */
+  /**
+   * Activates a new epoch, which locks out all processes of the previous one. Call it after
+   * restoring a backup. Unfinished jobs are suspended until an operator releases them.
+   *
+   * <p>Waits for open enqueue and handoff transactions. While waiting, it blocks new transactions
+   * for at most 200 ms at a time. The actor and reason are recorded in {@code durable.epoch}.
+   *
+   * @param actor who rotates the epoch, 1 to 200 characters
+   * @param reason the reason for the rotation, 1 to 2,000 characters
+   * @param lockTimeout how long to wait for open transactions, from zero to one day
+   * @return the new epoch
+   * @throws FenceException DUR406, with the pids of the blocking backends, if the timeout expires;
+   *     DUR108 if a concurrent rotation commits first; DUR100 if an argument is out of range;
+   *     DUR400 to DUR403 if the schema is unusable. In these cases the call changes nothing
+   */
+  UUID rotateEpoch(String actor, String reason, Duration lockTimeout);
+
+  /**
+   * Removes finished jobs, idempotency keys, operator commands and inactive workers that are older
+   * than the policy allows. Unfinished jobs and jobs with a pending completion callback are kept.
+   *
+   * <p>Commits after each batch of up to 1,000 rows and skips locked jobs, so it can run
+   * concurrently with workers and other purges. If the time runs out or the thread is interrupted,
+   * the result is incomplete, and the next call on this instance with an equal policy resumes from
+   * that point.
+   *
+   * @param policy what to keep, and for how long
+   * @param maxTime the time after which no further batch starts; at least one batch always runs
+   * @return the counts for this call
+   * @throws FenceException DUR100 if {@code maxTime} is negative
+   */
+  RetentionResult purge(RetentionPolicy policy, Duration maxTime);
+
+  /**
+   * Checks the schema version, tables, triggers and row-level security. If the store uses
+   * restricted roles, also checks that they have the privileges they need.
+   *
+   * @return the problems found; empty if there are none
+   */
   List<Finding> check();
 
   /**
-   * Looks for everything that will make trouble: what {@link #check} finds, logins that may do too
-   * much or too little, sessions without timeouts, old transactions, processes and Work of an older
-   * epoch, a pooler or a driver that cannot work, a server that may forget commits.
+   * Runs {@link #check} and inspects the environment: excess privileges, session timeouts, long
+   * transactions, workers and jobs of an earlier epoch, connection poolers and server durability
+   * settings.
    *
-   * <p>Sees most with the owner's login or a superuser's; what a login may not see is left out.
+   * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
+   * allowed to run are skipped.
    *
-   * @param longestTransaction older transactions are named
+   * @param maxTransactionAge open transactions of at least this age, in whole seconds, are reported
+   * @return the problems found; empty if there are none
    */
-  List<Finding> diagnose(Duration longestTransaction);
+  List<Finding> diagnose(Duration maxTransactionAge);
 
   /**
-   * Something that is wrong.
+   * A problem with the store or its environment.
    *
-   * @param message what was seen
-   * @param fix what to do about it
+   * @param message a description of the problem
+   * @param fix how to correct it
    */
   record Finding(String message, String fix) {}
 }

@@ -1,4 +1,4 @@
-/** For the deployment of the database and its care. */
+/** Store administration. The entry point is {@link dev.handofffence.store.WorkStore}. */
 @NullMarked
 package dev.handofffence.store;
 

@@ -22,7 +22,6 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.store.StoreRetention;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -72,7 +71,6 @@ class ArchitectureTest {
           WorkRequest.class,
           Worker.class,
           WorkStore.class,
-          StoreRetention.class,
           WorkOperator.class,
           WorkFilter.class,
           AuditInfo.class);

@@ -26,8 +26,6 @@ import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -36,6 +34,7 @@ import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.sql.Connection;
@@ -84,7 +83,7 @@ final class ProblemFixture implements AutoCloseable {
   Problem databaseThatDoesNotExist() {
     PGSimpleDataSource nowhere = (PGSimpleDataSource) database.runtime();
     nowhere.setDatabaseName("there_is_no_such_database");
-    return thrownBy(() -> StoreAdministration.of(nowhere).status());
+    return thrownBy(() -> WorkStore.of(nowhere).check());
   }
 
   Problem acceptanceInADisabledScope() {
@@ -94,10 +93,8 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem rotationOfAnInactiveEpoch() {
-    return refused(
-        StoreAdministration.of(database.owner())
-            .rotateEpoch(
-                UUID.randomUUID(), EpochChange.of(UUID.randomUUID(), "dora", "a mistake")));
+    WorkStore.of(database.owner()).rotateEpoch("dora", "restored");
+    return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem acceptanceInAnotherStore() {
@@ -262,7 +259,7 @@ final class ProblemFixture implements AutoCloseable {
   Problem schemaAfter(String sql) {
     database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
     database.execute(sql);
-    return StoreAdministration.of(database.owner()).status().schema().problem().orElseThrow();
+    return thrownBy(WorkStore.of(database.owner())::storeId);
   }
 
   Problem hostWhosePassHangs() {

@@ -12,9 +12,7 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +49,7 @@ class EpochRotationTest extends HandoffFixture {
         .isEqualTo(epoch().toString());
 
     caller.commit();
-    assertThat(rotation.result().isSuccess()).isTrue();
+    assertThat(rotation.result()).isNotEqualTo(epoch());
     assertThat(application.isRecorded("before the rotation")).isTrue();
     assertThat(handWithoutReachingTheCallback()).isEqualTo(OLD_EPOCH);
   }
@@ -80,7 +78,7 @@ class EpochRotationTest extends HandoffFixture {
       workers.add(Background.start(() -> handOffUntilRefused(own)));
     }
     Waits.until(database, "SELECT count(*) >= 20 FROM app.ledger");
-    assertThat(rotate().isSuccess()).isTrue();
+    assertThat(rotate()).isNotEqualTo(epoch());
     int recorded = Integer.parseInt(database.queryValue("SELECT count(*) FROM app.ledger"));
 
     int committed = 0;
@@ -110,11 +108,9 @@ class EpochRotationTest extends HandoffFixture {
     }
   }
 
-  private OperationResult<StoreIdentity> rotate() {
-    return StoreAdministration.of(database.owner())
-        .rotateEpoch(
-            epoch(),
-            new EpochChange(UUID.randomUUID(), "deployer", "restored", Duration.ofSeconds(20)));
+  private UUID rotate() {
+    return WorkStore.of(database.owner())
+        .rotateEpoch("deployer", "restored", Duration.ofMinutes(5));
   }
 
   private UUID epoch() {

@@ -19,14 +19,13 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.nio.charset.StandardCharsets;
@@ -139,7 +138,7 @@ class SecretsTest {
     wrong.setUser("hush_role");
     wrong.setPassword("hush password");
 
-    assertThat(catchThrowable(() -> StoreAdministration.of(wrong).status()).toString())
+    assertThat(catchThrowable(() -> WorkStore.of(wrong).check()).toString())
         .contains("DUR103")
         .doesNotContain(MARKER);
   }
@@ -169,7 +168,6 @@ class SecretsTest {
             decision,
             only,
             only.withContract("hush").withCode("hush"),
-            EpochChange.of(UUID.randomUUID(), "hush", "hush"),
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
             SCOPE,
@@ -198,7 +196,7 @@ class SecretsTest {
     assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertSilent(() -> WorkFilter.byKey("hush/hush"));
     assertSilent(() -> definition("hush hush", PayloadCodecs.text()));
-    assertSilent(() -> EpochChange.of(UUID.randomUUID(), long201, "hush"));
+    assertSilent(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
     assertSilent(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
     assertSilent(() -> queue().enqueueAndCommit(request(definition(new FailingCodec()))));

@@ -70,8 +70,7 @@ class HistoryTest {
 
     scene.end(claim, Exit.UNKNOWN);
 
-    assertThat(scene.store.history(work))
-        .isEqualTo("enqueued claimed succeeded late_outcome:lost");
+    assertThat(scene.store.history(work)).isEqualTo("enqueued claimed succeeded late_outcome:lost");
   }
 
   @Test

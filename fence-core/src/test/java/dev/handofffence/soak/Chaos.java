@@ -3,12 +3,10 @@ package dev.handofffence.soak;
 import static dev.handofffence.fixture.OneDecision.about;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.EpochLockedException;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.time.Duration;
 import java.time.Instant;
@@ -213,14 +211,23 @@ final class Chaos {
 
   /** Returns false when a transaction was in the way for too long. */
   private boolean rotate(String reason) {
-    UUID active = Retries.ask(() -> stage.administration().status()).activeEpoch().orElseThrow();
-    EpochChange change = EpochChange.of(newId(), "turmoil", reason).within(PATIENCE);
+    WorkStore store = stage.administration();
+    UUID active = Retries.ask(store::epoch).orElseThrow();
     try {
-      OperationResult<StoreIdentity> answer =
-          Retries.ask(() -> stage.administration().rotateEpoch(active, change));
-      stage.enterEpoch(answer.orElseThrow());
+      // After a lost response, the previous attempt may already have rotated the epoch.
+      UUID next =
+          Retries.ask(
+              () ->
+                  store
+                      .epoch()
+                      .filter(epoch -> !epoch.equals(active))
+                      .orElseGet(() -> store.rotateEpoch("turmoil", reason, PATIENCE)));
+      stage.enterEpoch(new StoreIdentity(Retries.ask(store::storeId), next));
       return true;
-    } catch (EpochLockedException e) {
+    } catch (FenceException e) {
+      if (e.problem() != Problem.STORE_BUSY) {
+        throw e;
+      }
       return false;
     }
   }

@@ -5,7 +5,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.operator.ScopeDisabler;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
@@ -13,6 +12,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.history.Observations;
 import java.time.Duration;
 import java.util.List;
@@ -100,8 +100,8 @@ final class Stage implements AutoCloseable {
     return isDone;
   }
 
-  StoreAdministration administration() {
-    return StoreAdministration.of(database.owner());
+  WorkStore administration() {
+    return WorkStore.of(database.owner());
   }
 
   @Override

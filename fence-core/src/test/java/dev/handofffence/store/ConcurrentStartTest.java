@@ -6,8 +6,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.admin.RoleNames;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.SQLException;
 import java.util.List;
@@ -25,14 +23,6 @@ class ConcurrentStartTest {
 
   private static final int INSTANCES = 8;
 
-  private static final RoleNames ROLES =
-      new RoleNames(
-              DurableDatabase.OWNER,
-              DurableDatabase.DISPATCHER,
-              DurableDatabase.RUNTIME,
-              DurableDatabase.OPERATOR)
-          .withRetention(DurableDatabase.RETENTION);
-
   private final PostgresServer server = PostgresServer.shared();
 
   private interface Step {
@@ -48,12 +38,11 @@ class ConcurrentStartTest {
 
       together(
           () -> {
-            DurableDatabase.flyway(superuser).migrate();
-            StoreAdministration store =
-                StoreAdministration.of(
+            WorkStore store =
+                WorkStore.of(
                     PostgresServer.actingAs(DurableDatabase.OWNER, server.superuser(name)));
-            store.grantRoles(ROLES);
-            assertThat(store.status().outstanding()).isEmpty();
+            store.roles(DurableDatabase.ROLES).deploy();
+            assertThat(store.check()).isEmpty();
           });
     } finally {
       server.dropDatabase(name);
@@ -66,7 +55,7 @@ class ConcurrentStartTest {
         CompetingTransaction rival = CompetingTransaction.open(database)) {
       rival.execute("GRANT SELECT ON durable.work TO CURRENT_USER");
       CompletableFuture<Void> granting =
-          started(() -> StoreAdministration.of(database.owner()).grantRoles(ROLES));
+          started(() -> WorkStore.of(database.owner()).roles(DurableDatabase.ROLES).deploy());
       Waits.untilWaiting(database, 1);
 
       rival.commit();

@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.FenceException;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.admin.RoleNames;
-import dev.handofffence.internal.admin.StoreAdministration;
-import dev.handofffence.testing.PostgresServer;
 import java.sql.SQLException;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AfterAll;
@@ -24,7 +21,7 @@ class GrantRolesTest {
   private static final String REFUSED = "0LP01";
 
   private final DurableDatabase database = DurableDatabase.create();
-  private final StoreAdministration administration = StoreAdministration.of(database.owner());
+  private final WorkStore store = WorkStore.of(database.owner());
 
   @AfterAll
   void close() {
@@ -35,7 +32,7 @@ class GrantRolesTest {
   void soundRoles_areGrantedAgainAndAgain() {
     String before = privileges();
 
-    administration.grantRoles(withRuntime(DurableDatabase.RUNTIME));
+    store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
 
     assertThat(privileges()).isEqualTo(before);
   }
@@ -47,7 +44,7 @@ class GrantRolesTest {
         "GRANT DELETE ON durable.work_event TO %1$s, PUBLIC; GRANT SELECT ON durable.epoch TO %1$s; GRANT EXECUTE ON FUNCTION durable.lock_holders TO %1$s, PUBLIC"
             .formatted(DurableDatabase.RUNTIME));
 
-    administration.grantRoles(withRuntime(DurableDatabase.RUNTIME));
+    store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
 
     assertThat(privileges()).isEqualTo(before);
   }
@@ -69,7 +66,7 @@ class GrantRolesTest {
           "GRANT USAGE ON SCHEMA durable TO %2$s; GRANT %1$s TO %2$s %3$s"
               .formatted(granted[0], former.name(), granted.length == 1 ? "" : granted[1]));
 
-      administration.grantRoles(withRuntime(DurableDatabase.RUNTIME));
+      store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
 
       assertThat(privileges()).isEqualTo(before);
     }
@@ -83,7 +80,7 @@ class GrantRolesTest {
               .formatted(monitor.name()));
       String before = privileges();
 
-      administration.grantRoles(withRuntime(DurableDatabase.RUNTIME));
+      store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
 
       assertThat(privileges()).isEqualTo(before).contains(monitor.name());
       database.execute(
@@ -98,19 +95,11 @@ class GrantRolesTest {
     try (TestRole role = TestRole.create(database, attribute)) {
       assertRefused(withRuntime(role.name()), REFUSED, role.name());
       assertRefused(
-          new RoleNames(
-              DurableDatabase.OWNER,
-              role.name(),
-              DurableDatabase.RUNTIME,
-              DurableDatabase.OPERATOR),
+          DatabaseRoles.of(DurableDatabase.RUNTIME, role.name(), DurableDatabase.OPERATOR),
           REFUSED,
           role.name());
       assertRefused(
-          new RoleNames(
-              DurableDatabase.OWNER,
-              DurableDatabase.DISPATCHER,
-              DurableDatabase.RUNTIME,
-              role.name()),
+          DatabaseRoles.of(DurableDatabase.RUNTIME, DurableDatabase.DISPATCHER, role.name()),
           REFUSED,
           role.name());
     }
@@ -161,9 +150,10 @@ class GrantRolesTest {
 
       assertThatThrownBy(
               () ->
-                  StoreAdministration.of(changed.superuser()).grantRoles(withRuntime(role.name())))
-          .isInstanceOf(DataAccessException.class)
-          .hasMessageContaining("55000")
+                  changed.execute(
+                      DurableDatabase.script("grant-roles.sql")
+                          .replace(DurableDatabase.RUNTIME, role.name())))
+          .satisfies(e -> assertThat(e.getCause()).hasFieldOrPropertyWithValue("SQLState", "55000"))
           .hasStackTraceContaining("Not owned by " + DurableDatabase.OWNER);
     }
   }
@@ -178,7 +168,7 @@ class GrantRolesTest {
     assertThatThrownBy(() -> withRuntime(DurableDatabase.OPERATOR))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
-        .hasMessageContaining("the same role twice");
+        .hasMessageContaining("is used twice");
   }
 
   @Test
@@ -206,19 +196,11 @@ class GrantRolesTest {
   }
 
   @Test
-  void missingSchema_isNamed() {
-    PostgresServer server = PostgresServer.shared();
-    String empty = server.createDatabase();
-    try {
-      assertThatThrownBy(
-              () ->
-                  StoreAdministration.of(server.superuser(empty))
-                      .grantRoles(withRuntime(DurableDatabase.RUNTIME)))
-          .isInstanceOf(DataAccessException.class)
-          .hasMessageContaining("42P01")
+  void script_reportsAMissingSchema() {
+    try (DurableDatabase empty = DurableDatabase.create()) {
+      empty.execute("DROP SCHEMA durable CASCADE");
+      assertThatThrownBy(() -> empty.execute(DurableDatabase.script("grant-roles.sql")))
           .hasMessageContaining("Run the Flyway migrations first");
-    } finally {
-      server.dropDatabase(empty);
     }
   }
 
@@ -226,8 +208,9 @@ class GrantRolesTest {
   void serviceRole_cannotGrantItselfAnything() {
     assertThatThrownBy(
             () ->
-                StoreAdministration.of(database.runtime())
-                    .grantRoles(withRuntime(DurableDatabase.RUNTIME)))
+                WorkStore.of(database.runtime())
+                    .roles(withRuntime(DurableDatabase.RUNTIME))
+                    .deploy())
         .isInstanceOf(DataAccessException.class)
         .hasMessageContaining("42501")
         .hasMessageContaining("options=-c%20role=<owner>")
@@ -244,7 +227,7 @@ class GrantRolesTest {
         CREATE EVENT TRIGGER audit ON ddl_command_end WHEN TAG IN ('GRANT') EXECUTE FUNCTION public.audit();
         """);
     try {
-      assertThatThrownBy(() -> administration.grantRoles(withRuntime(DurableDatabase.RUNTIME)))
+      assertThatThrownBy(() -> store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy())
           .isInstanceOf(DataAccessException.class)
           .hasMessageContaining("nothing was changed")
           .hasMessageNotContaining("secret")
@@ -254,10 +237,10 @@ class GrantRolesTest {
     }
   }
 
-  private void assertRefused(RoleNames roles, String state, String named) {
+  private void assertRefused(DatabaseRoles roles, String state, String named) {
     String before = privileges();
 
-    assertThatThrownBy(() -> administration.grantRoles(roles))
+    assertThatThrownBy(() -> store.roles(roles).deploy())
         .isInstanceOf(DataAccessException.class)
         .hasMessageContaining(state)
         .hasMessageContaining("nothing was changed")
@@ -273,10 +256,9 @@ class GrantRolesTest {
     }
   }
 
-  private static RoleNames withRuntime(String runtime) {
-    return new RoleNames(
-            DurableDatabase.OWNER, DurableDatabase.DISPATCHER, runtime, DurableDatabase.OPERATOR)
-        .withRetention(DurableDatabase.RETENTION);
+  private static DatabaseRoles withRuntime(String runtime) {
+    return DatabaseRoles.of(runtime, DurableDatabase.DISPATCHER, DurableDatabase.OPERATOR)
+        .retention(DurableDatabase.RETENTION);
   }
 
   /** Every privilege on everything in the schema, column privileges included. */

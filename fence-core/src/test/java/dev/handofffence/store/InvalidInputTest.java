@@ -4,20 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.sql.SqlFailure;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.testing.PostgresServer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -61,8 +55,7 @@ class InvalidInputTest {
     PostgresServer server = PostgresServer.shared();
     String empty = server.createDatabase();
     try {
-      assertThat(accept(server.superuser(empty), database.store()))
-          .isEqualTo(OperationResult.failure(Problem.SCHEMA_MISSING));
+      assertThatThrownBy(() -> enqueue(server.superuser(empty))).hasMessageContaining("DUR400");
       assertThat(Problem.SCHEMA_MISSING.fix()).contains("Apply the Flyway migrations");
     } finally {
       server.dropDatabase(empty);
@@ -70,16 +63,21 @@ class InvalidInputTest {
   }
 
   @Test
-  void wrongStoreIdAndWrongEpoch_areToldApart() {
-    assertThat(
-            accept(
-                database.runtime(), StoreIdentity.of(UUID.randomUUID(), database.store().epoch())))
-        .isEqualTo(OperationResult.failure(Problem.STORE_MISMATCH));
-    assertThat(
-            accept(
-                database.runtime(),
-                StoreIdentity.of(database.store().storeId(), UUID.randomUUID())))
-        .isEqualTo(OperationResult.failure(Problem.EPOCH_MISMATCH));
+  void wrongStoreIdAndWrongEpoch_haveDifferentCodes() {
+    assertThatThrownBy(
+            () ->
+                WorkQueue.builder(database.runtime())
+                    .storeId(UUID.randomUUID())
+                    .build()
+                    .enqueueAndCommit(request()))
+        .hasMessageContaining(Problem.STORE_MISMATCH.code());
+    assertThatThrownBy(
+            () ->
+                WorkQueue.builder(database.runtime())
+                    .epoch(UUID.randomUUID())
+                    .build()
+                    .enqueueAndCommit(request()))
+        .hasMessageContaining(Problem.EPOCH_MISMATCH.code());
   }
 
   @Test
@@ -101,7 +99,7 @@ class InvalidInputTest {
     source.setUser("fence_it_nobody");
     source.setPassword("secret");
 
-    assertThatThrownBy(() -> StoreAdministration.of(source).status())
+    assertThatThrownBy(() -> WorkStore.of(source).check())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR103")
         .hasMessageContaining("SQLSTATE 28")
@@ -159,7 +157,7 @@ class InvalidInputTest {
   @Test
   void loginThatIsNotTheRuntimes_isToldWhichOneIs() {
     try (TestRole role = TestRole.create(database, "")) {
-      assertThatThrownBy(() -> accept(role.connections(), database.store()))
+      assertThatThrownBy(() -> enqueue(role.connections()))
           .isInstanceOf(DataAccessException.class)
           .hasMessageContaining("SQLSTATE 42501")
           .hasMessageContaining(DurableDatabase.RUNTIME + " is its runtime")
@@ -173,7 +171,7 @@ class InvalidInputTest {
     try (DurableDatabase changed = DurableDatabase.create()) {
       changed.execute("REVOKE SELECT ON durable.store FROM " + DurableDatabase.RUNTIME);
 
-      assertThatThrownBy(() -> accept(changed.runtime(), changed.store()))
+      assertThatThrownBy(() -> enqueue(changed.runtime()))
           .isInstanceOf(DataAccessException.class)
           .hasMessageContaining("SQLSTATE 42501")
           .hasMessageContaining("run db/roles/grant-roles.sql");
@@ -188,24 +186,20 @@ class InvalidInputTest {
           "GRANT %s TO %s; ALTER ROLE %2$s SET default_transaction_read_only = on"
               .formatted(DurableDatabase.RUNTIME, role.name()));
 
-      assertThatThrownBy(() -> accept(role.connections(), database.store()))
+      assertThatThrownBy(() -> enqueue(role.connections()))
           .hasMessageContaining("read-only: connect to the primary");
     }
-    assertThat(SqlFailure.detail(new SQLException("server text", "25006")))
-        .isEqualTo(
-            "SQLSTATE 25006, the server or the transaction is read-only: connect to the primary");
   }
 
   @Test
   void oldServer_isRefusedWithItsVersion() {
     DataSource old = reportingVersion(15);
 
-    assertThatThrownBy(() -> StoreAdministration.of(old).status())
+    assertThatThrownBy(() -> WorkStore.of(old).check())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("the server is PostgreSQL 15; 16 or newer is needed");
-    assertThatThrownBy(() -> accept(old, database.store()))
-        .hasMessageContaining("16 or newer is needed");
-    assertThat(StoreAdministration.of(reportingVersion(16)).status().schema().problem()).isEmpty();
+    assertThatThrownBy(() -> enqueue(old)).hasMessageContaining("16 or newer is needed");
+    assertThat(WorkStore.of(reportingVersion(16)).check()).isEmpty();
   }
 
   @Test
@@ -218,34 +212,31 @@ class InvalidInputTest {
         database.queryValue("SELECT pg_terminate_backend(" + rows.getInt(1) + ", 5000)");
       }
 
-      assertThatThrownBy(
-              () ->
-                  new Enqueuer(database.store(), database.runtime(), EnqueueLimits.standard(), true)
-                      .enqueue(caller, request()))
+      assertThatThrownBy(() -> WorkQueue.of(database.runtime()).in(caller).enqueue(request()))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR103");
     }
   }
 
   private void assertUnavailable(DataSource source, String observed) {
-    assertThatThrownBy(() -> StoreAdministration.of(source).status())
+    assertThatThrownBy(() -> WorkStore.of(source).check())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR103")
         .hasMessageContaining(observed)
         .hasMessageContaining("Check the JDBC URL")
         .hasMessageNotContaining("server text")
         .hasCauseInstanceOf(Exception.class);
-    assertThatThrownBy(() -> accept(source, database.store()))
+    assertThatThrownBy(() -> enqueue(source))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR103");
   }
 
-  private static OperationResult<Enqueued> accept(DataSource source, StoreIdentity store) {
-    return new Enqueuer(store, source, EnqueueLimits.standard(), true).enqueue(request());
+  private static void enqueue(DataSource source) {
+    WorkQueue.of(source).enqueueAndCommit(request());
   }
 
-  private static Request request() {
-    return new Request("tenant-1", SEND.request("k1", "payload"));
+  private static WorkRequest<String, String> request() {
+    return SEND.request("k1", "payload");
   }
 
   /** The real database, whose driver claims to have met another version. */

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.Background;
@@ -18,8 +18,6 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.queue.Request;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.At;
@@ -30,9 +28,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +47,7 @@ class RetentionTest {
 
   private final OperatorFixture scene = new OperatorFixture();
   private final String scope = Store.newScope();
-  private final StoreRetention retention = StoreRetention.of(scene.store.database.retention());
+  private final WorkStore retention = WorkStore.of(scene.store.database.retention());
   private final DatabaseClock clock = DatabaseClock.stop(scene.store.database);
 
   @AfterEach
@@ -120,33 +118,50 @@ class RetentionTest {
   }
 
   @Test
-  void repeatedCommandAfterRetention_isStillADuplicateWithTheOriginalIds() {
-    Request request = new Request(scope, DEFINITION.request("k-1", "a note"));
-    Enqueued first = accept(request);
-    scene.takeTo(At.SUCCEEDED, scope, first.workId());
+  void keyOfAPurgedJob_isADuplicateUntilTheKeyExpires() {
+    WorkQueue queue = scene.store.queue().scope(scope);
+    var request = DEFINITION.request("k-1", "a note");
+    UUID first = queue.enqueueAndCommit(request).workId();
+    scene.takeTo(At.SUCCEEDED, scope, first);
     clock.advance(Duration.ofDays(364));
     assertThat(run().removedWork()).isEqualTo(1);
 
-    Enqueued again = accept(request);
+    var again = queue.enqueueAndCommit(request);
 
-    assertThat(again).isEqualTo(new Enqueued(first.workId(), true, WorkState.SUCCEEDED));
-    assertThat(scene.find(scope, first.workId())).isEmpty();
-    assertThat(
-            scene
-                .store
-                .enqueuer()
-                .enqueue(new Request(scope, DEFINITION.request("k-1", "another note"))))
-        .isEqualTo(OperationResult.failure(Problem.IDEMPOTENCY_CONFLICT));
+    assertThat(again.workId()).isEqualTo(first);
+    assertThat(again.isDuplicate()).isTrue();
+    assertThat(again.state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(scene.find(scope, first)).isEmpty();
+    assertThatThrownBy(() -> queue.enqueueAndCommit(DEFINITION.request("k-1", "another note")))
+        .hasMessageContaining(Problem.IDEMPOTENCY_CONFLICT.code());
 
     clock.advance(Duration.ofDays(2));
     assertThat(run().removedKeys()).isEqualTo(1);
-    Enqueued afterwards = accept(request);
+    var afterwards = queue.enqueueAndCommit(request);
     assertThat(afterwards.isDuplicate()).isFalse();
-    assertThat(afterwards.workId()).isNotEqualTo(first.workId());
+    assertThat(afterwards.workId()).isNotEqualTo(first);
   }
 
-  private Enqueued accept(Request request) {
-    return scene.store.enqueuer().enqueue(request).orElseThrow();
+  @Test
+  void scopeLargerThanOneBatch_isPurgedCompletely() {
+    WorkQueue queue = scene.store.queue().scope(scope);
+    queue.enqueueAllAndCommit(
+        IntStream.range(0, 1_000).mapToObj(i -> DEFINITION.request("k-" + i, "a note")).toList());
+    queue.enqueueAndCommit(DEFINITION.request("last", "a note"));
+    scene.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
+    clock.advance(Duration.ofDays(366));
+
+    RetentionResult result = run();
+
+    assertThat(result.complete()).isTrue();
+    assertThat(result.removedWork()).isEqualTo(1_001);
+    assertThat(result.removedKeys()).isEqualTo(1_001);
+  }
+
+  @Test
+  void negativeMaxTime_isRejected() {
+    assertThatThrownBy(() -> retention.purge(POLICY, Duration.ofSeconds(-2)))
+        .hasMessageContaining("maxTime must not be negative, but was -2 seconds");
   }
 
   @Test
@@ -217,8 +232,7 @@ class RetentionTest {
     clock.advance(Duration.ofDays(31));
 
     RetentionResult result =
-        retention.run(
-            POLICY.onlyStates(EnumSet.of(WorkState.SUCCEEDED)), RetentionPosition.START, 1_000);
+        retention.purge(POLICY.onlyStates(EnumSet.of(WorkState.SUCCEEDED)), Duration.ofHours(1));
 
     assertThat(result.removedWork()).isEqualTo(1);
     assertThat(scene.find(scope, succeeded)).isEmpty();
@@ -226,7 +240,7 @@ class RetentionTest {
   }
 
   @Test
-  void passes_areBoundedAndGoOnWhereTheLastOneEnded() {
+  void purgeThatRunsOutOfTime_resumesOnTheNextCall() {
     List<String> scopes = List.of("a", "b", "c");
     for (String each : scopes) {
       for (int i = 0; i < 3; i++) {
@@ -236,18 +250,17 @@ class RetentionTest {
     clock.advance(Duration.ofDays(31));
 
     List<Long> removed = new ArrayList<>();
-    Optional<RetentionPosition> at = Optional.of(RetentionPosition.START);
-    int passes = 0;
-    while (at.isPresent() && passes++ < 50) {
-      RetentionResult result = retention.run(POLICY, at.get(), 2);
-      assertThat(result.examined()).isLessThanOrEqualTo(2);
+    RetentionResult result;
+    do {
+      result = retention.purge(POLICY, Duration.ZERO);
       removed.add(result.removedWork());
-      at = result.next();
-    }
+    } while (!result.complete() && removed.size() < 50);
 
-    assertThat(removed.stream().mapToLong(Long::longValue).sum()).isEqualTo(9);
-    assertThat(removed).allMatch(count -> count <= 2);
-    assertThat(passes).isLessThan(50);
+    assertThat(result.complete()).isTrue();
+    assertThat(removed)
+        .as("one batch per call")
+        .filteredOn(count -> count > 0)
+        .containsExactly(3L, 3L, 3L);
     assertThat(scene.store.database.queryValue("SELECT count(payload) FROM durable.work"))
         .isEqualTo("0");
     assertThat(scene.store.database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("9");
@@ -323,11 +336,11 @@ class RetentionTest {
     assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30)))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
-        .hasMessageContaining("not longer");
+        .hasMessageContaining("must be longer");
     assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(6)))
-        .hasMessageContaining("identity window");
+        .hasMessageContaining("key TTL");
     assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofMinutes(59), Duration.ofDays(30)))
-        .hasMessageContaining("work window");
+        .hasMessageContaining("work TTL");
     assertThatThrownBy(() -> POLICY.onlyStates(Set.of(WorkState.SUSPENDED)))
         .hasMessageContaining("states");
   }
@@ -349,7 +362,7 @@ class RetentionTest {
   }
 
   private RetentionResult run() {
-    return retention.run(POLICY, RetentionPosition.START, 10_000);
+    return retention.purge(POLICY, Duration.ofHours(1));
   }
 
   private String rowsOf(UUID work) {

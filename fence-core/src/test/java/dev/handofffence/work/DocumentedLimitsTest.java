@@ -10,18 +10,16 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.RoleNames;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Named;
@@ -37,7 +35,6 @@ class DocumentedLimitsTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration YEAR = Duration.ofDays(366);
-  private static final UUID EPOCH = new UUID(1, 1);
   private static final WorkContract<String, String> CONTRACT =
       WorkContract.of("n", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
@@ -55,13 +52,10 @@ class DocumentedLimitsTest {
             () -> CONTRACT.timeout(Duration.ofMillis(100)).leaseDuration(Duration.ofMillis(100))),
         Named.of(
             "the longest lease", () -> CONTRACT.timeout(Duration.ofDays(30)).leaseDuration(DAY)),
-        Named.of("no patience", () -> EpochChange.of(EPOCH, "a", "b").within(Duration.ZERO)),
-        Named.of("a day's patience", () -> EpochChange.of(EPOCH, "a", "b").within(DAY)),
-        Named.of("long names", () -> EpochChange.of(EPOCH, "a".repeat(200), "b".repeat(2000))),
         Named.of(
             "long decision", () -> decision("a".repeat(200), "b".repeat(2000), "c".repeat(150))),
         Named.of("the shortest windows", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7))),
-        Named.of("long role", () -> new RoleNames("a".repeat(63), "b", "c", "d")),
+        Named.of("long role", () -> DatabaseRoles.of("a".repeat(63), "b", "c")),
         Named.of("polling at once", () -> polling(MILLI, MILLI)),
         Named.of("polling hourly", () -> polling(HOUR, HOUR)),
         Named.of("fast heartbeat", () -> worker().heartbeatInterval(Duration.ofMillis(100))),
@@ -86,10 +80,6 @@ class DocumentedLimitsTest {
             "a lease above the timeout",
             () -> CONTRACT.timeout(HOUR).leaseDuration(HOUR.plus(NANO))),
         Named.of("a long timeout", () -> CONTRACT.timeout(Duration.ofDays(31))),
-        Named.of("negative patience", () -> EpochChange.of(EPOCH, "a", "b").within(NANO.negated())),
-        Named.of("too much patience", () -> EpochChange.of(EPOCH, "a", "b").within(DAY.plus(NANO))),
-        Named.of("nobody", () -> EpochChange.of(EPOCH, "", "b")),
-        Named.of("no reason", () -> EpochChange.of(EPOCH, "a", "")),
         Named.of("a long actor", () -> decision("a".repeat(201), "b", "c")),
         Named.of("a long reason", () -> decision("a", "b".repeat(2001), "c")),
         Named.of("a long id", () -> decision("a", "b", "c".repeat(151))),
@@ -103,9 +93,9 @@ class DocumentedLimitsTest {
             () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
         Named.of("no states", () -> retention().onlyStates(Set.of())),
         Named.of("open states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
-        Named.of("a nameless role", () -> new RoleNames("a", "", "c", "d")),
-        Named.of("a long role", () -> new RoleNames("a", "b".repeat(64), "c", "d")),
-        Named.of("a role twice", () -> new RoleNames("a", "b", "c", "d").withRetention("a")),
+        Named.of("a nameless role", () -> DatabaseRoles.of("a", "", "c")),
+        Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
+        Named.of("a role twice", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
         Named.of("no pause", () -> polling(Duration.ZERO, MILLI)),
         Named.of("shrinking pauses", () -> polling(HOUR, MILLI)),
         Named.of("a long pause", () -> polling(MILLI, HOUR.plus(NANO))),

@@ -13,10 +13,9 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.admin.ServiceRole;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.WorkStore;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -78,9 +77,9 @@ class PoolWithoutAutocommitTest {
 
   @Test
   void credentials_areChecked() {
-    assertThat(StoreAdministration.checkRole(ServiceRole.RUNTIME, runtimePool).isRestricted())
-        .isTrue();
-    assertThat(StoreAdministration.checkSessions(runtimePool).settings()).isNotEmpty();
+    assertThat(WorkStore.of(runtimePool).check()).isEmpty();
+    assertThat(WorkStore.of(runtimePool).diagnose(Duration.ofHours(1)))
+        .noneMatch(finding -> finding.message().startsWith("Role "));
   }
 
   private WorkOperator operator() {

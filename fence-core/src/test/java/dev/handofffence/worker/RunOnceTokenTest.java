@@ -13,8 +13,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
@@ -153,11 +151,7 @@ class RunOnceTokenTest {
       rotated.enqueue(definition);
       CompletableFuture<RunResult> pass = start(CancellationToken.none());
 
-      StoreAdministration.of(rotated.database.owner())
-          .rotateEpoch(
-              rotated.database.store().epoch(),
-              EpochChange.of(UUID.randomUUID(), "dora", "restored"))
-          .orElseThrow();
+      rotated.rotateEpoch();
 
       assertThat(pass.get().stoppedBy()).contains(Problem.EPOCH_MISMATCH);
     }

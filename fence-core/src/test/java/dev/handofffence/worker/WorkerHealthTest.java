@@ -8,8 +8,6 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.admin.EpochChange;
-import dev.handofffence.internal.admin.StoreAdministration;
 import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -269,9 +267,8 @@ class WorkerHealthTest {
   }
 
   private void rotateTo(UUID next) {
-    StoreAdministration.of(store.database.owner())
-        .rotateEpoch(store.identity().epoch(), EpochChange.of(next, "deployer", "after a restore"))
-        .orElseThrow();
+    store.database.execute(
+        "UPDATE durable.store SET epoch_no = epoch_no + 1, active_epoch = '%s'".formatted(next));
   }
 
   private Worker.Builder runtime() {

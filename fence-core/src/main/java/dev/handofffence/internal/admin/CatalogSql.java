@@ -4,22 +4,24 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.resultQuery;
 
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jooq.Field;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Questions to PostgreSQL's own catalogs, which every role may read. By name and never by {@code
- * regclass}, which fails where the schema is missing or not granted.
+ * System catalog queries. Objects are matched by name, because a {@code regclass} cast fails if the
+ * schema is missing or inaccessible.
  */
 final class CatalogSql {
 
@@ -42,8 +44,8 @@ final class CatalogSql {
                   """)
               .coerce(OBJECT, COLUMN));
 
-  /** Protections of the migrations that were taken away since. */
-  static final Statement TAKEN_AWAY =
+  /** Row-level security, triggers and view options that were disabled after migration. */
+  static final Statement DISABLED_PROTECTIONS =
       Statement.ofRows(
           resultQuery(
                   """
@@ -72,47 +74,7 @@ final class CatalogSql {
                   """)
               .coerce(OBJECT, NOTE));
 
-  /**
-   * Privileges that roles other than the owner have been given; a privilege on a table is one on
-   * its columns.
-   */
-  static final Statement GIVEN =
-      Statement.ofRows(
-          resultQuery(
-                  """
-                  select distinct c.relname as object, a.attname as column_name, g.privilege_type as privilege
-                  from pg_catalog.pg_namespace n
-                    join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p', 'v', 'm')
-                    join pg_catalog.pg_attribute a
-                      on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
-                    cross join lateral (
-                      select * from pg_catalog.aclexplode(c.relacl)
-                      union all
-                      select * from pg_catalog.aclexplode(a.attacl)) as g
-                  where n.nspname = 'durable' and g.grantee <> c.relowner
-                    and g.privilege_type in ('SELECT', 'INSERT', 'UPDATE')
-                  union all
-                  select distinct c.relname, '', g.privilege_type
-                  from pg_catalog.pg_namespace n
-                    join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p', 'v', 'm')
-                    cross join lateral pg_catalog.aclexplode(c.relacl) as g
-                  where n.nspname = 'durable' and g.grantee <> c.relowner and g.privilege_type = 'DELETE'
-                  union all
-                  select distinct c.relname, '', g.privilege_type
-                  from pg_catalog.pg_namespace n
-                    join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'S'
-                    cross join lateral pg_catalog.aclexplode(c.relacl) as g
-                  where n.nspname = 'durable' and g.grantee <> c.relowner
-                  union all
-                  select distinct f.proname, '', g.privilege_type
-                  from pg_catalog.pg_namespace n
-                    join pg_catalog.pg_proc f on f.pronamespace = n.oid
-                    cross join lateral pg_catalog.aclexplode(f.proacl) as g
-                  where n.nspname = 'durable' and g.grantee <> f.proowner
-                  """)
-              .coerce(OBJECT, COLUMN, PRIVILEGE));
-
-  /** Privileges of each service, as {@code db/roles/grant-roles.sql} grants it. */
+  /** Privileges of each service, as {@code db/roles/grant-roles.sql} grants them. */
   private static final Statement SERVICE_GRANTS =
       Statement.ofRows(
           resultQuery(
@@ -135,16 +97,18 @@ final class CatalogSql {
         RoundTrip.query(connection, COLUMNS).map(row -> row.get(OBJECT) + "." + row.get(COLUMN)));
   }
 
-  /** Returns what {@link #GIVEN} or {@link RoleSql#GRANTS} says. */
+  /** Converts the result of {@link RoleSql#GRANTS}. */
   static Set<Grant> grants(Rows rows) {
     return new HashSet<>(rows.map(CatalogSql::grant));
   }
 
-  /** Returns what a service needs, and all that it may do. */
-  static Set<Grant> needed(Connection connection, ServiceRole service) throws SQLException {
-    return RoundTrip.query(connection, SERVICE_GRANTS).stream()
-        .filter(row -> row.get(SERVICE).equalsIgnoreCase(service.name()))
-        .map(CatalogSql::grant)
+  /** Returns the exact privileges of a service, such as "runtime". */
+  static Set<Grant> requiredGrants(Connection connection, String service) throws SQLException {
+    return Stream.concat(
+            Stream.of(new Grant("USAGE", "schema durable", "")),
+            RoundTrip.query(connection, SERVICE_GRANTS).stream()
+                .filter(row -> row.get(SERVICE).equals(service))
+                .map(CatalogSql::grant))
         .collect(Collectors.toSet());
   }
 
@@ -152,9 +116,7 @@ final class CatalogSql {
     return new Grant(row.get(PRIVILEGE), row.get(OBJECT), row.get(COLUMN));
   }
 
-  /** Returns the role that a connection acts as. */
-  static String currentRole(Connection connection) throws SQLException {
-    Field<String> role = DSL.currentUser().as("role_name");
-    return RoundTrip.query(connection, Statement.ofRows(DSL.select(role))).get(0).get(role);
+  static Rows query(Connection connection, Statement statement, Binds binds) throws SQLException {
+    return new RoundTrip().add(Script.of(statement), binds).send(connection, null).of(statement);
   }
 }

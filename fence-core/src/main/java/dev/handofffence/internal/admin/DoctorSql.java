@@ -1,34 +1,40 @@
 package dev.handofffence.internal.admin;
 
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.STORE;
+import static dev.handofffence.generated.Tables.WORKER;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 
-import dev.handofffence.internal.sql.Script;
+import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.Statement;
 import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Questions of the doctor to PostgreSQL's catalogs and the store. */
+/** The queries behind {@link Doctor}. */
 final class DoctorSql {
 
   static final Field<String> SERVICE = field(name("service"), SQLDataType.VARCHAR);
   static final Field<String> ROLE = field(name("role_name"), SQLDataType.VARCHAR);
   static final Field<Integer> LIMIT = field(name("connection_limit"), SQLDataType.INTEGER);
-  static final Field<Boolean> POWERFUL = field(name("powerful"), SQLDataType.BOOLEAN);
+  static final Field<Boolean> BYPASSES_RLS = field(name("bypasses_rls"), SQLDataType.BOOLEAN);
   static final Field<String> NAME = field(name("name"), SQLDataType.VARCHAR);
   static final Field<String> SETTING = field(name("setting"), SQLDataType.VARCHAR);
   static final Field<Long> SECONDS = field(name("seconds"), SQLDataType.BIGINT);
   static final Field<Long> NUMBER = field(name("number"), SQLDataType.BIGINT);
-  static final Field<Long> MOST = field(name("most"), SQLDataType.BIGINT);
+  static final Field<Long> MAX = field(name("max"), SQLDataType.BIGINT);
+  static final Param<Long> MAX_AGE_SECONDS = param("max_age_seconds", SQLDataType.BIGINT);
 
-  /** The logins of the services, known by a grant that only they have, and the schema's owner. */
+  /** The schema owner and the restricted roles, each identified by a distinctive privilege. */
   static final Statement ROLES =
       Statement.ofRows(
           resultQuery(
                   """
-                  with given as (
+                  with grants as (
                     select c.relname::text as object, g.grantee, g.privilege_type
                     from pg_catalog.pg_namespace n
                       join pg_catalog.pg_class c on c.relnamespace = n.oid
@@ -47,27 +53,23 @@ final class DoctorSql {
                         when bool_or(g.object = 'remove_workers') then 'retention'
                         when bool_or(g.object = 'due_completion_event') then 'dispatcher'
                         when bool_or(g.object = 'all_scopes') then 'viewer' end as service
-                    from given g
+                    from grants g
                     group by g.grantee
                     union all
                     select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
                   select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
-                    current_database()::text as name, r.rolsuper or r.rolbypassrls as powerful
+                    current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
                   from services s join pg_catalog.pg_roles r on r.oid = s.oid
                   where s.service is not null
                   order by s.service, r.rolname
                   """)
-              .coerce(SERVICE, ROLE, LIMIT, NAME, POWERFUL));
+              .coerce(SERVICE, ROLE, LIMIT, NAME, BYPASSES_RLS));
 
-  /**
-   * The settings with which the sessions of a role begin in this database. Changes of the asking
-   * session do not count.
-   */
-  static final Script SETTINGS =
-      Script.of(
-          Statement.ofRows(
-              resultQuery(
-                      """
+  /** The settings that a new session of {@link RoleSql#ROLE} gets in this database. */
+  static final Statement SETTINGS =
+      Statement.ofRows(
+          resultQuery(
+                  """
                       select s.name, coalesce(own.value,
                           case when s.source in ('default', 'configuration file', 'command line', 'override',
                             'environment variable') then s.setting else s.boot_val end) as setting
@@ -86,17 +88,16 @@ final class DoctorSql {
                         'idle_in_transaction_session_timeout', 'synchronous_commit',
                         'default_transaction_isolation', 'default_transaction_read_only')
                       """,
-                      param("role", SQLDataType.VARCHAR))
-                  .coerce(NAME, SETTING)));
+                  RoleSql.ROLE)
+              .coerce(NAME, SETTING));
 
-  /** Open transactions of others in this database, also those of two-phase commit. */
-  static final Script OLD_TRANSACTIONS =
-      Script.of(
-          Statement.ofRows(
-              resultQuery(
-                      """
+  /** Long transactions of other sessions in this database, including prepared transactions. */
+  static final Statement OLD_TRANSACTIONS =
+      Statement.ofRows(
+          resultQuery(
+                  """
                       select t.name, t.seconds
-                      from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown login') as name,
+                      from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown role') as name,
                               extract(epoch from clock_timestamp() - a.xact_start)::bigint as seconds
                             from pg_catalog.pg_stat_activity a
                             where a.datname = current_database() and a.pid <> pg_backend_pid()
@@ -110,10 +111,10 @@ final class DoctorSql {
                       order by t.seconds desc
                       limit 10
                       """,
-                      param("longest", SQLDataType.BIGINT))
-                  .coerce(NAME, SECONDS)));
+                  MAX_AGE_SECONDS)
+              .coerce(NAME, SECONDS));
 
-  /** Settings of the server with which commits can be lost, or tables grow for ever. */
+  /** Server settings that risk lost commits or unbounded table growth. */
   static final Statement SERVER =
       Statement.ofRows(
           resultQuery(
@@ -132,37 +133,40 @@ final class DoctorSql {
                   """
                   select count(*) as number,
                     current_setting('max_connections')::bigint
-                      - current_setting('superuser_reserved_connections')::bigint as most
+                      - current_setting('superuser_reserved_connections')::bigint as max
                   from pg_catalog.pg_stat_activity a
                   where a.backend_type = 'client backend'
                   """)
-              .coerce(NUMBER, MOST));
+              .coerce(NUMBER, MAX));
 
-  /** Workers that report and were started in an older epoch. */
+  /** Workers of an earlier epoch that sent a heartbeat in the last minute. */
   static final Statement OLD_WORKERS =
       Statement.ofRows(
-          resultQuery(
-                  """
-                  select w.display_name as name
-                  from durable.worker w join durable.store s on s.active_epoch <> w.epoch
-                  where w.stopped_at is null and w.heartbeat_at > clock_timestamp() - interval '1 minute'
-                  order by 1
-                  limit 10
-                  """)
-              .coerce(NAME));
+          DSL.select(WORKER.DISPLAY_NAME)
+              .from(WORKER)
+              .join(STORE)
+              .on(STORE.ACTIVE_EPOCH.ne(WORKER.EPOCH))
+              .where(WORKER.STOPPED_AT.isNull())
+              .and(
+                  WORKER.HEARTBEAT_AT.gt(
+                      field(
+                          "clock_timestamp() - interval '1 minute'",
+                          WORKER.HEARTBEAT_AT.getDataType())))
+              .orderBy(WORKER.DISPLAY_NAME)
+              .limit(DSL.inline(10)));
 
-  /** One row when Work waits since the last change of the epoch. */
+  /** Returns a row if jobs of an earlier epoch are waiting to be released. */
   static final Statement OLD_WORK =
       Statement.ofRows(
-          resultQuery(
-                  """
-                  select 1::bigint as number
-                  where exists (select from durable.dispatch_queue p
-                                where p.state = 'ready' and p.epoch_no < (select s.epoch_no from durable.store s))
-                  """)
-              .coerce(NUMBER));
+          DSL.select(STORE.EPOCH_NO)
+              .from(STORE)
+              .whereExists(
+                  DSL.selectOne()
+                      .from(DISPATCH_QUEUE)
+                      .where(DISPATCH_QUEUE.STATE.eq(DSL.inline(DispatchState.ready)))
+                      .and(DISPATCH_QUEUE.EPOCH_NO.lt(STORE.EPOCH_NO))));
 
-  /** The process that serves this session. */
+  /** The backend pid of this session. */
   static final Statement BACKEND =
       Statement.ofRows(resultQuery("select pg_backend_pid()::bigint as number").coerce(NUMBER));
 

@@ -18,18 +18,14 @@ import java.util.UUID;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Activating an epoch under its exclusive lock, and reading what is active then. */
+/** The statements of an epoch rotation. */
 final class EpochSql {
+  static final Param<UUID> NEXT = param("next_epoch", SQLDataType.UUID);
+  static final Param<UUID> EXPECTED = param("expected_epoch", SQLDataType.UUID);
+  static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
+  static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
-  static final String NEXT = "next_epoch";
-  static final String EXPECTED = "expected_epoch";
-  static final String ACTOR = "actor";
-  static final String REASON = "reason";
-
-  private static final Param<UUID> NEXT_PARAM = param(NEXT, SQLDataType.UUID);
-  private static final Param<UUID> EXPECTED_PARAM = param(EXPECTED, SQLDataType.UUID);
-
-  /** Replaces the expected epoch. */
+  /** Replaces the expected epoch under the exclusive epoch lock, then reads the store row. */
   static final Script ROTATE =
       Script.of(
           Statement.of(select(StoreSql.flushesCommit(true))),
@@ -39,27 +35,24 @@ final class EpochSql {
 
   private EpochSql() {}
 
-  /** Store row and activation in one statement: never one without the other. */
+  /** Updates the store row and appends the audit record in one statement. */
   private static Statement activate() {
+    var activated =
+        name("activated")
+            .as(
+                update(STORE)
+                    .set(STORE.ACTIVE_EPOCH, NEXT)
+                    .set(STORE.EPOCH_NO, STORE.EPOCH_NO.plus(inline(1)))
+                    .where(STORE.ACTIVE_EPOCH.eq(EXPECTED))
+                    .and(STORE.MIN_WRITER_VERSION.le(inline(StoreCheck.SCHEMA_VERSION)))
+                    .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
+                    .returning(STORE.EPOCH_NO));
     return Statement.of(
-        with(name("activated")
-                .as(
-                    update(STORE)
-                        .set(STORE.ACTIVE_EPOCH, NEXT_PARAM)
-                        .set(STORE.EPOCH_NO, STORE.EPOCH_NO.plus(inline(1)))
-                        .where(STORE.ACTIVE_EPOCH.eq(EXPECTED_PARAM))
-                        .and(STORE.MIN_WRITER_VERSION.le(inline(StoreCheck.SCHEMA_VERSION)))
-                        .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
-                        .returning(STORE.EPOCH_NO)))
+        with(activated)
             .insertInto(EPOCH)
             .columns(EPOCH.EPOCH_NO, EPOCH.EPOCH_, EPOCH.PREVIOUS_EPOCH, EPOCH.ACTOR, EPOCH.REASON)
             .select(
-                select(
-                        Columns.column("activated", STORE.EPOCH_NO),
-                        NEXT_PARAM,
-                        EXPECTED_PARAM,
-                        param(ACTOR, SQLDataType.VARCHAR),
-                        param(REASON, SQLDataType.VARCHAR))
-                    .from(name("activated"))));
+                select(Columns.column(activated, STORE.EPOCH_NO), NEXT, EXPECTED, ACTOR, REASON)
+                    .from(activated)));
   }
 }

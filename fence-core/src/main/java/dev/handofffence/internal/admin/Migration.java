@@ -8,7 +8,7 @@ import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
 
-/** Applies the migrations with Flyway, which the application brings. */
+/** Applies the migrations with Flyway, an optional dependency. */
 final class Migration {
 
   private Migration() {}
@@ -17,10 +17,10 @@ final class Migration {
     try {
       Flyway.configure()
           .dataSource(owner)
-          .locations(StoreAdministration.MIGRATIONS)
+          .locations("classpath:durable/migration")
           .failOnMissingLocations(true)
           .outputQueryResults(false)
-          .lockRetryCount(600) // one a second: another process may be at it
+          .lockRetryCount(600) // one retry per second while another process migrates
           .schemas(history.schema())
           .table(history.table())
           // The table may also list the application's migrations, with higher versions.
@@ -38,7 +38,7 @@ final class Migration {
           throw SqlFailure.ofScript("Migrating the schema", sql);
         }
       }
-      throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway refuses the migrations", e);
+      throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway rejected the migrations", e);
     }
   }
 }

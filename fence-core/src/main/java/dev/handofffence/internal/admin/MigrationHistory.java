@@ -18,8 +18,7 @@ import org.jooq.Field;
 /** The Flyway history table that records the library's migrations. */
 record MigrationHistory(String schema, String table) {
 
-  static final MigrationHistory DEFAULT =
-      new MigrationHistory(StoreAdministration.SCHEMA, StoreAdministration.MIGRATIONS_TABLE);
+  static final MigrationHistory DEFAULT = new MigrationHistory("durable", "durable_schema_history");
 
   /** The description that Flyway derives from the file name of V1. */
   private static final String FIRST_MIGRATION = "handoff fence store";

@@ -6,14 +6,14 @@ import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
-/** A connection of the owner role. One that is not is told so, and not to run the grants. */
+/** Runs an operation that requires the owner role, and explains this if permission is denied. */
 final class OwnerConnection {
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
   private OwnerConnection() {}
 
-  static boolean isNotGranted(SQLException failure) {
+  static boolean isPermissionDenied(SQLException failure) {
     return INSUFFICIENT_PRIVILEGE.equals(failure.getSQLState());
   }
 
@@ -25,7 +25,7 @@ final class OwnerConnection {
           try {
             return use.apply(connection);
           } catch (SQLException e) {
-            if (isNotGranted(e)) {
+            if (isPermissionDenied(e)) {
               throw SqlFailure.ofNonOwner(operation, e);
             }
             throw e;

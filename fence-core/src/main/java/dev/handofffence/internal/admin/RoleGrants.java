@@ -1,37 +1,109 @@
 package dev.handofffence.internal.admin;
 
+import static org.jooq.impl.DSL.currentUser;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.SqlFailure;
-import java.sql.Connection;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.store.DatabaseRoles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import javax.sql.DataSource;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
 
-/** Runs the grant script. */
-public final class RoleGrants {
-
+/** Runs {@code db/roles/grant-roles.sql}, passing the role names as transaction-local settings. */
+final class RoleGrants {
   private static final String OPERATION = "Granting the roles (nothing was changed)";
+  private static final String RESOURCE = "/durable/roles/grant-roles.sql";
+  private static final Param<String> DISPATCHER = param("dispatcher", SQLDataType.VARCHAR);
+  private static final Param<String> RUNTIME = param("runtime", SQLDataType.VARCHAR);
+  private static final Param<String> OPERATOR = param("operator", SQLDataType.VARCHAR);
+  private static final Param<String> RETENTION = param("retention", SQLDataType.VARCHAR);
+  private static final Param<String> VIEWER = param("viewer", SQLDataType.VARCHAR);
+
+  private static final Statement SET_ROLE_NAMES =
+      Statement.of(
+          select(
+              SessionSettings.setLocally(
+                  "durable.owner_role", currentUser().cast(SQLDataType.VARCHAR)),
+              SessionSettings.setLocally("durable.dispatcher_role", DISPATCHER),
+              SessionSettings.setLocally("durable.runtime_role", RUNTIME),
+              SessionSettings.setLocally("durable.operator_role", OPERATOR),
+              SessionSettings.setLocally("durable.retention_role", RETENTION),
+              SessionSettings.setLocally("durable.viewer_role", VIEWER)));
 
   private RoleGrants() {}
 
-  public static void grant(DataSource owner, RoleNames roles) {
+  /** Returns the roles of the previous deployment; empty for a single-role store. */
+  static Optional<DatabaseRoles> currentRoles(DataSource owner) {
+    Map<String, String> names = new HashMap<>();
+    for (Row row :
+        OwnerConnection.with(
+            owner,
+            "Finding the roles",
+            connection -> RoundTrip.query(connection, DoctorSql.ROLES))) {
+      names.putIfAbsent(row.get(DoctorSql.SERVICE), row.get(DoctorSql.ROLE));
+    }
+    String runtime = names.get("runtime");
+    String dispatcher = names.get("dispatcher");
+    String operator = names.get("operator");
+    if (runtime == null || dispatcher == null || operator == null) {
+      return Optional.empty();
+    }
+    DatabaseRoles roles = DatabaseRoles.of(runtime, dispatcher, operator);
+    String retention = names.get("retention");
+    String viewer = names.get("viewer");
+    roles = retention == null ? roles : roles.retention(retention);
+    return Optional.of(viewer == null ? roles : roles.viewer(viewer));
+  }
+
+  static void grant(DataSource owner, DatabaseRoles roles) {
+    Binds binds =
+        new Binds()
+            .set(DISPATCHER, roles.dispatcher())
+            .set(RUNTIME, roles.runtime())
+            .set(OPERATOR, roles.operator())
+            .set(RETENTION, roles.retention().orElse(""))
+            .set(VIEWER, roles.viewer().orElse(""));
+    Script script = Script.of(SET_ROLE_NAMES, Statement.ofText(readScript()));
     OwnerConnection.with(
         owner,
         OPERATION,
         connection -> {
-          run(connection, roles);
-          return roles;
+          try {
+            return new RoundTrip().add(script, binds).send(connection, null);
+          } catch (SQLException e) {
+            if (OwnerConnection.isPermissionDenied(e)) {
+              throw e;
+            }
+            throw SqlFailure.ofScript(OPERATION, e);
+          }
         });
   }
 
-  /** Most refusals are the script's own, and say which role is wrong. */
-  private static void run(Connection connection, RoleNames roles) throws SQLException {
-    try {
-      new RoundTrip().add(GrantSql.script(), GrantSql.bind(roles)).send(connection, null);
-    } catch (SQLException e) {
-      if (OwnerConnection.isNotGranted(e)) {
-        throw e;
+  private static String readScript() {
+    try (InputStream script = RoleGrants.class.getResourceAsStream(RESOURCE)) {
+      if (script == null) {
+        throw new IllegalStateException("Missing class path resource " + RESOURCE);
       }
-      throw SqlFailure.ofScript(OPERATION, e);
+      return new String(script.readAllBytes(), StandardCharsets.UTF_8)
+          .strip()
+          .replaceFirst(";$", "");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

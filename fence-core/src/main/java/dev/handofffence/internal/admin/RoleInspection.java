@@ -1,121 +1,148 @@
 package dev.handofffence.internal.admin;
 
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
-import dev.handofffence.internal.admin.RoleReport.Finding;
-import dev.handofffence.internal.admin.RoleReport.Kind;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
 
-/** Compares a credential with the service role that it is meant for. */
+/** Compares the privileges of the restricted roles with {@code durable.service_grant}. */
 public final class RoleInspection {
+  private static final List<String> REQUIRED_SERVICES =
+      List.of("runtime", "dispatcher", "operator");
+  private static final String REGRANT =
+      "Run fence migrate or WorkStore.deploy() to reset the grants.";
 
-  private static final String[] OWN = {};
+  private final Connection connection;
+  private final String service;
+  private final String role;
 
-  private RoleInspection() {}
-
-  public static RoleReport of(ServiceRole role, DataSource credential) {
-    return AutocommitConnection.with(
-        credential, "Looking at the role", connection -> of(role, connection, OWN));
+  RoleInspection(Connection connection, String service, String role) {
+    this.connection = connection;
+    this.service = service;
+    this.role = role;
   }
 
-  /** Returns the attributes such as SUPERUSER that the session's role has, without its name. */
+  /** Returns the privileged attributes, such as SUPERUSER, of the current and session roles. */
   public static Set<String> powers(Connection connection) throws SQLException {
     return new TreeSet<>(
-        ask(connection, RoleSql.POWERS, OWN).map(row -> row.get(CatalogSql.PRIVILEGE)));
+        RoundTrip.query(connection, RoleSql.SESSION_ATTRIBUTES)
+            .map(row -> row.get(CatalogSql.OBJECT)));
   }
 
   /**
-   * Looks at a role. Without a schema there is nothing that it could lack.
+   * Reports the privileges that the restricted roles lack; none for a single-role store.
    *
-   * @param names of the role; none for that of the connection
+   * @param rolesExpected whether restricted roles are configured, even if none has privileges yet
    */
-  static RoleReport of(ServiceRole role, Connection connection, String... names)
+  static List<Finding> missingGrants(Connection connection, boolean rolesExpected)
       throws SQLException {
-    if (CatalogSql.columns(connection).isEmpty()) {
-      throw new FenceException(Problem.SCHEMA_MISSING);
+    Rows roles = RoundTrip.query(connection, DoctorSql.ROLES);
+    List<String> services = roles.map(row -> row.get(DoctorSql.SERVICE));
+    if (!rolesExpected && !services.contains("runtime") && !services.contains("operator")) {
+      return List.of();
     }
     List<Finding> findings = new ArrayList<>();
-    add(findings, Kind.POWERFUL, objects(connection, RoleSql.POWERS, names));
-    add(findings, Kind.MEMBER_OF_POWERFUL_ROLE, objects(connection, RoleSql.MEMBERSHIPS, names));
-    add(findings, Kind.OWNER, objects(connection, RoleSql.OWNED, names));
-    add(findings, Kind.CREATES_OBJECTS, objects(connection, RoleSql.CREATES, names));
-    addGrants(findings, connection, role, names);
-    return new RoleReport(role, findings);
-  }
-
-  /** A role that was never granted anything cannot even read what it needs. */
-  private static void addGrants(
-      List<Finding> findings, Connection connection, ServiceRole role, String... names)
-      throws SQLException {
-    Set<Grant> granted = CatalogSql.grants(ask(connection, RoleSql.GRANTS, names));
-    try {
-      Set<Grant> needed = CatalogSql.needed(connection, role);
-      add(findings, Kind.LACKS_GRANT, texts(without(needed, granted)));
-      add(findings, Kind.EXCESS_GRANT, texts(without(granted, needed)));
-    } catch (SQLException e) {
-      if (!OwnerConnection.isNotGranted(e)) {
-        throw e;
+    for (String service : REQUIRED_SERVICES) {
+      if (!services.contains(service)) {
+        findings.add(
+            new Finding(
+                "No role has the %s privileges.".formatted(service),
+                "Run WorkStore.roles(...).deploy() or db/roles/grant-roles.sql."));
       }
-      add(
-          findings,
-          Kind.LACKS_GRANT,
-          List.of("USAGE on schema durable and SELECT on service_grant"));
     }
+    for (Row row : roles) {
+      if (!row.get(DoctorSql.SERVICE).equals("owner")) {
+        findings.addAll(
+            new RoleInspection(connection, row.get(DoctorSql.SERVICE), row.get(DoctorSql.ROLE))
+                .missingPrivileges());
+      }
+    }
+    return List.copyOf(findings);
   }
 
-  private static Rows ask(Connection connection, Statement question, String... names)
-      throws SQLException {
-    return new RoundTrip()
-        .add(Script.of(question), new Binds().set(RoleSql.ROLES, names))
-        .send(connection, null)
-        .get(0);
+  private List<Finding> missingPrivileges() throws SQLException {
+    return finding("lacks " + service + " privileges:", difference(required(), granted()), REGRANT);
   }
 
-  private static List<String> objects(Connection connection, Statement question, String... names)
-      throws SQLException {
-    return ask(connection, question, names).map(row -> row.get(CatalogSql.OBJECT));
+  /** Reports everything that gives this role more access than its service needs. */
+  List<Finding> excessPrivileges() throws SQLException {
+    List<String> groups = objects(RoleSql.MEMBERSHIPS);
+    if (!groups.isEmpty()) {
+      // Listing the inherited privileges would hide the cause.
+      return finding(
+          "is a member of",
+          groups,
+          "REVOKE %s FROM %s;".formatted(String.join(", ", groups), role));
+    }
+    List<Finding> findings = new ArrayList<>();
+    findings.addAll(
+        finding(
+            "has privileged attributes:",
+            objects(RoleSql.ATTRIBUTES),
+            "ALTER ROLE %s NOSUPERUSER NOBYPASSRLS NOCREATEROLE NOCREATEDB;".formatted(role)));
+    findings.addAll(
+        finding(
+            "owns",
+            objects(RoleSql.OWNED),
+            "Transfer ownership with ALTER ... OWNER TO, then run fence migrate."));
+    findings.addAll(
+        finding(
+            "has privileges that the " + service + " does not need:",
+            difference(granted(), required()),
+            REGRANT));
+    return findings;
   }
 
-  private static Set<Grant> without(Set<Grant> grants, Set<Grant> others) {
-    Set<Grant> difference = new HashSet<>(grants);
-    difference.removeAll(others);
-    return difference;
+  private List<Finding> finding(String predicate, List<String> details, String fix) {
+    return details.isEmpty()
+        ? List.of()
+        : List.of(
+            new Finding(
+                "Role %s %s %s.".formatted(role, predicate, String.join(", ", details)), fix));
   }
 
-  /** One text for each privilege on each object, with its columns. */
-  private static Collection<String> texts(Set<Grant> grants) {
+  private Set<Grant> required() throws SQLException {
+    return CatalogSql.requiredGrants(connection, service);
+  }
+
+  private Set<Grant> granted() throws SQLException {
+    return CatalogSql.grants(query(RoleSql.GRANTS));
+  }
+
+  private List<String> objects(Statement statement) throws SQLException {
+    return query(statement).map(row -> row.get(CatalogSql.OBJECT));
+  }
+
+  private Rows query(Statement statement) throws SQLException {
+    return CatalogSql.query(connection, statement, new Binds().set(RoleSql.ROLE, role));
+  }
+
+  /** Describes the grants that are not in {@code others}, as in "UPDATE on work (code)". */
+  private static List<String> difference(Set<Grant> grants, Set<Grant> others) {
     Map<String, String> columns =
         grants.stream()
-            .sorted((a, b) -> a.column().compareTo(b.column()))
+            .filter(grant -> !others.contains(grant))
+            .sorted(Comparator.comparing(Grant::column))
             .collect(
                 Collectors.groupingBy(
                     grant -> grant.privilege() + " on " + grant.object(),
                     TreeMap::new,
                     Collectors.mapping(Grant::column, Collectors.joining(", "))));
-    List<String> texts = new ArrayList<>();
+    List<String> descriptions = new ArrayList<>();
     columns.forEach(
-        (grant, names) -> texts.add(names.isEmpty() ? grant : grant + " (" + names + ")"));
-    return texts;
-  }
-
-  private static void add(List<Finding> findings, Kind kind, Collection<String> details) {
-    details.forEach(detail -> findings.add(new Finding(kind, detail)));
+        (grant, names) -> descriptions.add(names.isEmpty() ? grant : grant + " (" + names + ")"));
+    return descriptions;
   }
 }

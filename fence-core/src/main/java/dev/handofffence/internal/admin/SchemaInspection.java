@@ -1,104 +1,82 @@
 package dev.handofffence.internal.admin;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.Durable;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.Table;
-import org.jspecify.annotations.Nullable;
 
-/** Compares the schema of a store with what this version of the library was built for. */
-public final class SchemaInspection {
-
-  private SchemaInspection() {}
-
-  public static StoreStatus of(DataSource owner) {
-    return OwnerConnection.with(owner, "Looking at the schema", SchemaInspection::of);
+/**
+ * The result of comparing the deployed schema with the one this library was built for.
+ *
+ * @param store the row of {@code durable.store}, if it is readable
+ * @param problem why the schema is unusable; empty if it is usable
+ * @param details the objects that are missing or were altered
+ */
+record SchemaInspection(
+    Optional<StoreRecord> store, Optional<Problem> problem, List<String> details) {
+  static SchemaInspection of(DataSource owner) {
+    return OwnerConnection.with(owner, "Inspecting the schema", SchemaInspection::of);
   }
 
-  private static StoreStatus of(Connection connection) throws SQLException {
+  private static SchemaInspection of(Connection connection) throws SQLException {
     Set<String> columns = CatalogSql.columns(connection);
     if (tables().noneMatch(table -> has(columns, table))) {
-      return unreadable(SchemaState.MISSING, List.of());
+      return unreadable(Problem.SCHEMA_MISSING, List.of());
     }
-    List<String> findings = new ArrayList<>(missing(columns));
-    if (findings.stream().anyMatch(finding -> finding.startsWith("store"))) {
-      return unreadable(SchemaState.INCONSISTENT, findings);
+    List<String> details = new ArrayList<>(missing(columns));
+    if (details.stream().anyMatch(detail -> detail.startsWith("store"))) {
+      return unreadable(Problem.SCHEMA_INCONSISTENT, details);
     }
-    findings.addAll(
-        RoundTrip.query(connection, CatalogSql.TAKEN_AWAY)
+    details.addAll(
+        RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)
             .map(row -> row.get(CatalogSql.OBJECT) + ": " + row.get(CatalogSql.NOTE)));
-    StoreStatus status =
-        status(StoreSql.store(RoundTrip.query(connection, StoreSql.READ)), findings);
-    return status.schema() == SchemaState.READY
-        ? withOutstanding(status, lacking(connection))
-        : status;
+    StoreRecord store = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
+    if (store == null) {
+      return unreadable(Problem.SCHEMA_INCONSISTENT, List.of("store: the row is missing"));
+    }
+    // A version mismatch takes precedence, because it explains missing objects.
+    Optional<Problem> problem =
+        StoreCheck.schemaProblem(store)
+            .or(
+                () ->
+                    details.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(Problem.SCHEMA_INCONSISTENT));
+    return new SchemaInspection(Optional.of(store), problem, details);
   }
 
-  /** Steps that the deployer has to take before workers can run. */
-  private static StoreStatus withOutstanding(StoreStatus status, List<String> lacking) {
-    List<String> outstanding = new ArrayList<>();
-    if (!lacking.isEmpty()) {
-      outstanding.add("no role has " + String.join(", ", lacking) + ": grantRoles");
+  /** Returns the store row, or throws DUR400 to DUR403. */
+  StoreRecord requireUsable() {
+    if (problem.isPresent()) {
+      throw new FenceException(
+          problem.get(), details.isEmpty() ? null : String.join("; ", details));
     }
-    return new StoreStatus(
-        status.schema(), status.storeId(), status.activeEpoch(), List.of(), outstanding);
+    return store.orElseThrow();
   }
 
-  /** Names the grants that no role has. Retention is left out: a store may have no such role. */
-  private static List<String> lacking(Connection connection) throws SQLException {
-    Set<Grant> needed = new HashSet<>();
-    for (ServiceRole service :
-        List.of(ServiceRole.DISPATCHER, ServiceRole.RUNTIME, ServiceRole.OPERATOR)) {
-      needed.addAll(CatalogSql.needed(connection, service));
-    }
-    needed.removeAll(CatalogSql.grants(RoundTrip.query(connection, CatalogSql.GIVEN)));
-    return needed.stream()
-        .map(grant -> grant.privilege() + " on " + grant.object())
-        .distinct()
-        .sorted()
+  List<Finding> findings() {
+    return Stream.concat(
+            problem.stream().map(found -> new Finding(found.message(), found.fix())),
+            details.stream().map(detail -> new Finding(detail, Problem.SCHEMA_INCONSISTENT.fix())))
         .toList();
   }
 
-  /**
-   * An older schema lacks things and a newer one may have dropped some: its version comes first.
-   */
-  private static StoreStatus status(@Nullable StoreRecord store, List<String> findings) {
-    if (store == null) {
-      return unreadable(SchemaState.INCONSISTENT, List.of("store: the row is absent"));
-    }
-    SchemaState versions =
-        StoreCheck.schemaProblem(store).map(SchemaInspection::state).orElse(SchemaState.READY);
-    boolean broken = versions == SchemaState.READY && !findings.isEmpty();
-    return new StoreStatus(
-        broken ? SchemaState.INCONSISTENT : versions,
-        Optional.of(store.getStoreId()),
-        Optional.of(store.getActiveEpoch()),
-        findings,
-        List.of());
-  }
-
-  private static SchemaState state(Problem problem) {
-    return Stream.of(SchemaState.values())
-        .filter(state -> state.problem().equals(Optional.of(problem)))
-        .findAny()
-        .orElseThrow();
-  }
-
-  private static StoreStatus unreadable(SchemaState state, List<String> findings) {
-    return new StoreStatus(state, Optional.empty(), Optional.empty(), findings, List.of());
+  private static SchemaInspection unreadable(Problem problem, List<String> details) {
+    return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
   }
 
   private static List<String> missing(Set<String> columns) {
@@ -119,7 +97,7 @@ public final class SchemaInspection {
     return columns.stream().anyMatch(column -> column.startsWith(table.getName() + "."));
   }
 
-  /** Functions that return rows count as tables to jOOQ. */
+  /** Excludes table-valued functions, which jOOQ also lists as tables. */
   private static Stream<Table<?>> tables() {
     return Durable.DURABLE.getTables().stream()
         .filter(table -> table.getTableType().isTable() || table.getTableType().isView());

@@ -1,67 +1,75 @@
 package dev.handofffence.internal.admin;
 
-import dev.handofffence.internal.admin.SessionReport.Setting;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.store.WorkStore.Finding;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import javax.sql.DataSource;
 
-/** Reads the settings that bound locks, and judges them. */
-public final class SessionInspection {
+/** Checks the session defaults of a role: timeouts, durability and transaction mode. */
+final class SessionInspection {
 
   private static final Pattern TIME = Pattern.compile("\\s*([0-9.]+)\\s*([a-z]*)\\s*");
   private static final Map<String, Double> MILLIS =
       Map.of("us", 0.001, "s", 1e3, "min", 6e4, "h", 3.6e6, "d", 8.64e7);
 
-  private SessionInspection() {}
+  private final String role;
+  private final String database;
 
-  public static SessionReport of(DataSource application) {
-    Rows rows =
-        AutocommitConnection.with(
-            application,
-            "Reading the session's settings",
-            connection -> RoundTrip.query(connection, HostSettingsSql.READ));
-    List<Setting> settings = rows.map(SessionInspection::setting);
-    return new SessionReport(
-        settings,
-        problems(settings.stream().collect(Collectors.toMap(Setting::name, Setting::value))));
+  SessionInspection(String role, String database) {
+    this.role = role;
+    this.database = database;
   }
 
-  private static Setting setting(Row row) {
-    return new Setting(
-        row.get(HostSettingsSql.NAME),
-        row.get(HostSettingsSql.VALUE),
-        row.get(HostSettingsSql.SOURCE));
-  }
-
-  /** Judges settings; times may have a unit, as in a role's settings. */
-  static List<SessionProblem> problems(Map<String, String> values) {
+  List<Finding> findings(Connection connection) throws SQLException {
+    Map<String, String> values =
+        CatalogSql.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role))
+            .stream()
+            .collect(
+                Collectors.toMap(
+                    row -> row.get(DoctorSql.NAME), row -> row.get(DoctorSql.SETTING)));
     long lock = millis(values, "lock_timeout");
     long statement = millis(values, "statement_timeout");
-    List<SessionProblem> problems = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>();
     if (lock == 0) {
-      problems.add(SessionProblem.NO_LOCK_TIMEOUT);
+      findings.add(finding("lock_timeout", "2s", "can wait for a lock indefinitely"));
     }
     if (statement == 0) {
-      problems.add(SessionProblem.NO_STATEMENT_TIMEOUT);
-    }
-    if (lock > 0 && statement > 0 && lock >= statement) {
-      problems.add(SessionProblem.LOCK_TIMEOUT_NOT_BELOW_STATEMENT_TIMEOUT);
+      findings.add(finding("statement_timeout", "10s", "can run a statement indefinitely"));
+    } else if (lock >= statement) {
+      findings.add(
+          finding("lock_timeout", "2s", "reach the statement timeout before the lock timeout"));
     }
     if (millis(values, "idle_in_transaction_session_timeout") == 0) {
-      problems.add(SessionProblem.NO_IDLE_IN_TRANSACTION_TIMEOUT);
+      findings.add(
+          finding(
+              "idle_in_transaction_session_timeout",
+              "30s",
+              "can stay idle in a transaction indefinitely"));
     }
     if ("off".equals(values.get("synchronous_commit"))) {
-      problems.add(SessionProblem.COMMITS_ARE_NOT_DURABLE);
+      findings.add(finding("synchronous_commit", "on", "can lose commits if the server crashes"));
     }
-    return problems;
+    if (!"read committed".equals(values.get("default_transaction_isolation"))) {
+      findings.add(
+          finding("default_transaction_isolation", "read committed", "cannot use the fence"));
+    }
+    if ("on".equals(values.get("default_transaction_read_only"))) {
+      findings.add(finding("default_transaction_read_only", "off", "cannot write"));
+    }
+    return findings;
+  }
+
+  private Finding finding(String setting, String recommended, String consequence) {
+    return new Finding(
+        "Sessions of %s in %s %s: %s.".formatted(role, database, consequence, setting),
+        "ALTER ROLE %s IN DATABASE %s SET %s = '%s'; then restart its processes."
+            .formatted(role, database, setting, recommended));
   }
 
   private static long millis(Map<String, String> values, String name) {

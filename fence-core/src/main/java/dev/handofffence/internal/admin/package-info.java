@@ -1,4 +1,4 @@
-/** Deployment and administration of a store. */
+/** Implements migrations, grants, epoch rotation, retention and store diagnostics. */
 @NullMarked
 package dev.handofffence.internal.admin;
 

@@ -13,7 +13,6 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.admin.StoreAdministration;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -217,7 +216,7 @@ class CommitTest {
     Flyway flyway =
         Flyway.configure()
             .configuration(DurableDatabase.flyway(store.database.superuser()).getConfiguration())
-            .locations(StoreAdministration.MIGRATIONS, "filesystem:" + scripts)
+            .locations(DurableDatabase.MIGRATIONS, "filesystem:" + scripts)
             .load();
 
     assertRenewalsPassDuring(flyway::migrate, claim);

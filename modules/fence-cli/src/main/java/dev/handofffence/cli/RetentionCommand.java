@@ -1,11 +1,9 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.store.RetentionPolicy;
-import dev.handofffence.store.RetentionPosition;
 import dev.handofffence.store.RetentionResult;
-import dev.handofffence.store.StoreRetention;
+import dev.handofffence.store.WorkStore;
 import java.time.Duration;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -19,7 +17,7 @@ import picocli.CommandLine.Option;
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RetentionCommand extends StoreCommand {
 
-  private static final int ROWS_OF_A_PASS = 20_000;
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
 
   @Option(
       names = "--work-ttl",
@@ -42,17 +40,17 @@ final class RetentionCommand extends StoreCommand {
 
   @Override
   public Integer call() {
-    StoreRetention retention = StoreRetention.of(login.dataSource());
+    WorkStore retention = WorkStore.of(login.dataSource());
     RetentionPolicy policy = RetentionPolicy.of(work, keys);
     long works = 0;
     long identities = 0;
-    Optional<RetentionPosition> at = Optional.of(RetentionPosition.START);
-    while (at.isPresent()) {
-      RetentionResult pass = retention.run(policy, at.get(), ROWS_OF_A_PASS);
+    boolean complete = false;
+    while (!complete) {
+      RetentionResult pass = retention.purge(policy, PROGRESS_INTERVAL);
       works += pass.removedWork();
       identities += pass.removedKeys();
-      at = pass.next();
-      if (at.isPresent()) {
+      complete = pass.complete();
+      if (!complete) {
         err().printf("%,d removed so far%n", works);
       }
     }

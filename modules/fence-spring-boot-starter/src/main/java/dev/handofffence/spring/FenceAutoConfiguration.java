@@ -8,7 +8,7 @@ import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.Retention;
 import dev.handofffence.spring.FenceProperties.WorkerSettings;
 import dev.handofffence.store.RetentionPolicy;
-import dev.handofffence.store.StoreRetention;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.util.Map;
 import java.util.Objects;
@@ -135,7 +135,7 @@ class FenceAutoConfiguration {
     Retention retention = properties.retention();
     Credentials credentials = retention.credentials();
     return new RetentionScheduler(
-        StoreRetention.of(
+        WorkStore.of(
             credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
         RetentionPolicy.of(Objects.requireNonNull(retention.workTtl()), retention.keyTtl()),
         retention.interval());

@@ -1,11 +1,9 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.store.RetentionPolicy;
-import dev.handofffence.store.RetentionPosition;
 import dev.handofffence.store.RetentionResult;
-import dev.handofffence.store.StoreRetention;
+import dev.handofffence.store.WorkStore;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -17,14 +15,14 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 final class RetentionScheduler implements SmartInitializingSingleton, DisposableBean {
 
   private static final Logger LOG = LoggerFactory.getLogger(RetentionScheduler.class);
-  private static final int ROWS_OF_A_PASS = 10_000;
+  private static final Duration STOP_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  private final StoreRetention retention;
+  private final WorkStore retention;
   private final RetentionPolicy policy;
   private final Duration interval;
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  RetentionScheduler(StoreRetention retention, RetentionPolicy policy, Duration interval) {
+  RetentionScheduler(WorkStore retention, RetentionPolicy policy, Duration interval) {
     this.retention = retention;
     this.policy = policy;
     this.interval = interval;
@@ -50,11 +48,11 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
   private void run() {
     try {
       long removed = 0;
-      Optional<RetentionPosition> from = Optional.of(RetentionPosition.START);
-      while (from.isPresent() && stopped.getCount() > 0) {
-        RetentionResult pass = retention.run(policy, from.get(), ROWS_OF_A_PASS);
-        removed += pass.removedWork();
-        from = pass.next();
+      boolean complete = false;
+      while (!complete && stopped.getCount() > 0) {
+        RetentionResult result = retention.purge(policy, STOP_CHECK_INTERVAL);
+        removed += result.removedWork();
+        complete = result.complete();
       }
       LOG.info("Retention removed {} jobs", removed);
     } catch (RuntimeException | Error e) { // the message may contain SQL

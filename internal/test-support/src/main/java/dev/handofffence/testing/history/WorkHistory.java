@@ -1,7 +1,6 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.Activated;
-import dev.handofffence.testing.history.Fact.Callback;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
@@ -74,8 +73,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Answer after the last decision of a person. */
-  List<Callback> lastTold() {
-    return all(Callback.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
+  List<Fact.Callback> lastTold() {
+    return all(Fact.Callback.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
   }
 
   boolean isRepeatable() {

@@ -1,0 +1,68 @@
+package dev.handofffence.internal.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.BlockingBackends;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.validation.Arguments;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+
+/** Replaces the active epoch with a compare-and-swap. */
+final class EpochRotation {
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+  private EpochRotation() {}
+
+  static UUID rotate(DataSource owner, String actor, String reason, Duration lockTimeout) {
+    Arguments.length("actor", actor, 1, 200);
+    Arguments.length("reason", reason, 1, 2000);
+    Arguments.between("lockTimeout", lockTimeout, Duration.ZERO, Duration.ofDays(1));
+    // An altered table or trigger must not prevent locking out old processes.
+    SchemaInspection schema = SchemaInspection.of(owner);
+    StoreRecord store = schema.store().orElseGet(schema::requireUsable);
+    UUID next = UUID.randomUUID();
+    Binds binds =
+        new Binds()
+            .set(EpochSql.EXPECTED, store.getActiveEpoch())
+            .set(EpochSql.NEXT, next)
+            .set(EpochSql.ACTOR, actor)
+            .set(EpochSql.REASON, reason)
+            .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
+    Rows after =
+        OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));
+    Optional<Problem> problem =
+        StoreCheck.problem(StoreSql.store(after), new StoreIdentity(store.getStoreId(), next));
+    if (problem.isPresent()) {
+      throw new FenceException(problem.get());
+    }
+    return next;
+  }
+
+  private static Rows execute(Connection connection, Binds binds) throws SQLException {
+    try {
+      return new RoundTrip().add(EpochSql.ROTATE, binds).send(connection, null).of(StoreSql.READ);
+    } catch (SQLException e) {
+      if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        throw new FenceException(
+            Problem.STORE_BUSY,
+            "Epoch rotation timed out waiting for the backends with pids "
+                + BlockingBackends.namedIn(e)
+                + "; nothing was changed. Retry when their transactions have finished",
+            e);
+      }
+      throw e;
+    }
+  }
+}

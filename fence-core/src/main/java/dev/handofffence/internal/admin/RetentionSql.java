@@ -1,0 +1,46 @@
+package dev.handofffence.internal.admin;
+
+import static dev.handofffence.generated.Tables.REMOVE_EXPIRED_KEYS;
+import static dev.handofffence.generated.Tables.REMOVE_FINISHED_WORK;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.tables.RemoveExpiredKeys;
+import dev.handofffence.generated.tables.RemoveFinishedWork;
+import dev.handofffence.internal.sql.Statement;
+import java.util.UUID;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** Calls to the purge functions. Each call is one short transaction. */
+final class RetentionSql {
+
+  static final Param<Long> KEEP_SECONDS = param("keep_seconds", SQLDataType.BIGINT);
+  static final Param<Long> FROM_SCOPE = param("from_scope", SQLDataType.BIGINT);
+  static final Param<UUID> AFTER_WORK = param("after_work", SQLDataType.UUID);
+  static final Param<Integer> MAX_ROWS = param("max_rows", SQLDataType.INTEGER);
+  static final Param<String[]> STATES = param("states", SQLDataType.CLOB.array());
+
+  static final RemoveFinishedWork WORK =
+      REMOVE_FINISHED_WORK(KEEP_SECONDS, STATES, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+
+  static final RemoveExpiredKeys KEYS =
+      REMOVE_EXPIRED_KEYS(KEEP_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+
+  static final Field<Integer> REMOVED_WORKERS =
+      Routines.removeWorkers(KEEP_SECONDS, MAX_ROWS).as("removed");
+
+  static final Statement REMOVE_WORK =
+      Statement.ofRows(select(WORK.SCOPE, WORK.LAST_WORK, WORK.EXAMINED, WORK.REMOVED).from(WORK));
+
+  static final Statement REMOVE_KEYS =
+      Statement.ofRows(
+          select(KEYS.SCOPE, KEYS.LAST_WORK, KEYS.EXAMINED, KEYS.REMOVED, KEYS.REMOVED_COMMANDS)
+              .from(KEYS));
+
+  static final Statement REMOVE_WORKERS = Statement.ofRows(select(REMOVED_WORKERS));
+
+  private RetentionSql() {}
+}

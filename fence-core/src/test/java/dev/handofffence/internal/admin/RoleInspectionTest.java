@@ -1,0 +1,24 @@
+package dev.handofffence.internal.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.testing.PostgresServer;
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class RoleInspectionTest {
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+
+  @Test
+  void superuserActingAsTheRuntimeRole_isStillPrivileged() throws SQLException {
+    try (Connection acting =
+            PostgresServer.actingAs(DurableDatabase.RUNTIME, database.superuser()).getConnection();
+        Connection runtime = database.runtime().getConnection()) {
+      assertThat(RoleInspection.powers(acting)).contains("SUPERUSER");
+      assertThat(RoleInspection.powers(runtime)).isEmpty();
+    }
+  }
+}

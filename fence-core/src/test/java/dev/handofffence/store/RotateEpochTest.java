@@ -1,0 +1,165 @@
+package dev.handofffence.store;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Attempt;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jooq.exception.DataAccessException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
+
+class RotateEpochTest {
+  private static final String SHARE_EPOCH =
+      "SELECT pg_advisory_xact_lock_shared(7521414230330205697)";
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final WorkStore store = WorkStore.of(database.owner());
+  private final UUID active = store.epoch().orElseThrow();
+
+  @Test
+  void rotation_replacesTheEpochAndRecordsActorAndReason() {
+    UUID next = store.rotateEpoch("deployer", "restored");
+
+    assertThat(store.epoch()).contains(next);
+    assertThat(
+            database.queryValue(
+                "SELECT concat_ws(' ', previous_epoch, epoch, actor, reason) FROM durable.epoch WHERE epoch_no = 2"))
+        .isEqualTo(active + " " + next + " deployer restored");
+  }
+
+  @Test
+  void rotationByANonOwner_explainsHowToActAsTheOwner() {
+    assertThatThrownBy(() -> WorkStore.of(database.runtime()).rotateEpoch("a", "b"))
+        .isInstanceOf(DataAccessException.class)
+        .hasMessageContaining("SQLSTATE 42501")
+        .hasMessageContaining("options=-c%20role=<owner>");
+  }
+
+  @Test
+  void earlierEpoch_cannotBeRecordedAgain() {
+    assertThatThrownBy(
+            () ->
+                database.execute(
+                    "INSERT INTO durable.epoch (epoch_no, epoch, actor, reason) SELECT 2, epoch, 'a', 'b' FROM durable.epoch"))
+        .hasMessageContaining("epoch_epoch_key");
+  }
+
+  @Test
+  void rotation_failsIfAConcurrentRotationCommitsFirst() throws SQLException {
+    UUID winner = UUID.randomUUID();
+    try (CompetingTransaction other = CompetingTransaction.open(database)) {
+      other.execute("UPDATE durable.store SET active_epoch = '" + winner + "'");
+      CompletableFuture<UUID> rotation = Background.supply(this::rotate);
+      Waits.untilWaiting(database, 1);
+      other.commit();
+
+      assertThatThrownBy(rotation::join).hasMessageContaining("DUR108");
+    }
+    assertThat(store.epoch()).contains(winner);
+    assertThat(activations()).isEqualTo("1");
+  }
+
+  @Test
+  void activeEpoch_cannotBeRemoved() {
+    assertThatThrownBy(() -> database.execute("UPDATE durable.store SET active_epoch = NULL"))
+        .hasMessageContaining("not-null");
+  }
+
+  @Test
+  void timeout_reportsTheBlockingPidsAndChangesNothing() throws SQLException {
+    try (Connection enqueueing = database.runtime().getConnection();
+        CallerSession other = CallerSession.open(database)) {
+      enqueueing.setAutoCommit(false);
+      WorkQueue.of(database.runtime())
+          .in(enqueueing)
+          .enqueue(Store.request(Store.definition(ProviderSafety.IDEMPOTENT)));
+      other.execute(SHARE_EPOCH);
+      List<Integer> pids =
+          Stream.of(enqueueing.unwrap(PGConnection.class).getBackendPID(), other.backend())
+              .sorted()
+              .toList();
+
+      assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ZERO))
+          .isInstanceOf(FenceException.class)
+          .hasMessageContainingAll("DUR406", pids.toString(), "nothing was changed");
+    }
+    assertThat(store.epoch()).contains(active);
+    assertThat(activations()).isEqualTo("1");
+  }
+
+  @Test
+  void rotation_waitsForAnOpenTransactionWithoutStarvingOthers() throws SQLException {
+    try (CallerSession handoff = CallerSession.open(database)) {
+      handoff.execute(SHARE_EPOCH);
+      CompletableFuture<UUID> rotation = Background.supply(this::rotate);
+      Waits.untilWaiting(database, 1);
+
+      for (int renewal = 0; renewal < 5; renewal++) {
+        assertThat(Attempt.of(database.runtime(), "SET LOCAL lock_timeout = '5min'", SHARE_EPOCH))
+            .isEqualTo(Attempt.OK);
+      }
+      assertThat(rotation).isNotDone();
+      handoff.commit();
+      assertThat(rotation).succeedsWithin(300, SECONDS).isNotEqualTo(active);
+    }
+  }
+
+  @Test
+  void missingSchema_isReported() {
+    database.execute("DROP SCHEMA durable CASCADE");
+
+    assertThatThrownBy(this::rotate).hasMessageContaining("DUR400");
+  }
+
+  @Test
+  void newerSchema_isRejected() {
+    database.execute("UPDATE durable.store SET schema_version = 9, min_writer_version = 9");
+
+    assertThatThrownBy(this::rotate).hasMessageContaining("DUR402");
+    assertThat(activations()).isEqualTo("1");
+  }
+
+  @Test
+  void arguments_haveTheDocumentedLimits() {
+    assertThatThrownBy(() -> store.rotateEpoch("", "b")).hasMessageContainingAll("DUR100", "actor");
+    assertThatThrownBy(() -> store.rotateEpoch("a".repeat(201), "b"))
+        .hasMessageContainingAll("DUR100", "actor");
+    assertThatThrownBy(() -> store.rotateEpoch("a", ""))
+        .hasMessageContainingAll("DUR100", "reason");
+    assertThatThrownBy(() -> store.rotateEpoch("a", "b".repeat(2001)))
+        .hasMessageContainingAll("DUR100", "reason");
+    assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ofNanos(-1)))
+        .hasMessageContainingAll("DUR100", "lockTimeout");
+    assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ofDays(1).plusNanos(1)))
+        .hasMessageContainingAll("DUR100", "lockTimeout");
+
+    store.rotateEpoch("a".repeat(200), "b".repeat(2000), Duration.ofDays(1));
+    assertThat(activations()).isEqualTo("2");
+  }
+
+  private UUID rotate() {
+    return store.rotateEpoch("deployer", "restored", Duration.ofHours(1));
+  }
+
+  private String activations() {
+    return database.queryValue("SELECT count(*) FROM durable.epoch");
+  }
+}
