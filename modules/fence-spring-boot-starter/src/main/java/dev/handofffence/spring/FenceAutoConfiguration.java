@@ -135,8 +135,7 @@ class FenceAutoConfiguration {
     Retention retention = properties.retention();
     Credentials credentials = retention.credentials();
     return new RetentionScheduler(
-        WorkStore.of(
-            credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
+        WorkStore.of(credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)),
         RetentionPolicy.of(Objects.requireNonNull(retention.workTtl()), retention.keyTtl()),
         retention.interval());
   }
