@@ -3,45 +3,49 @@ package dev.handofffence.worker;
 import dev.handofffence.Problem;
 import java.util.Optional;
 
-/** How a worker is. */
+/** An immutable snapshot of a worker's health, for readiness and liveness checks. */
 public interface WorkerHealth {
 
+  /** {@return whether the state is {@link State#HEALTHY}} */
   default boolean isHealthy() {
     return state() == State.HEALTHY;
   }
 
+  /** {@return the worker's state} */
   State state();
 
-  /** Returns what is wrong; also of a healthy worker, while Work is taken all the same. */
+  /** {@return the current problem; a healthy worker can have one that does not prevent claiming} */
   Optional<Problem> problem();
 
-  /** Returns what was observed, without any text of the application. */
+  /** {@return details of the problem, which never contain application data} */
   Optional<String> detail();
 
-  /** Returns the number of attempts that have begun and are not recorded as ended. */
+  /** {@return the number of attempts without a recorded outcome, plus running reconcilers} */
   int running();
 
-  /** Returns the number of attempts that may run at once. */
+  /** {@return the maximum number of concurrent attempts} */
   int concurrency();
 
-  /** Returns the number of places that are kept by attempts past their timeout. */
+  /** {@return the number of attempts that timed out or lost their lease but still occupy a slot} */
   int stuck();
 
-  /** State of a worker. */
+  /** The state of a worker. */
   enum State {
-    /** It takes Work. */
+    /** The worker is claiming jobs or waiting for new ones. */
     HEALTHY,
-    /** It has not looked for Work yet. */
+    /** The worker has not completed its first heartbeat and poll. */
     NOT_STARTED,
-    /** It takes no more Work, and lets attempts end. */
+    /** The worker has stopped claiming jobs and lets running attempts finish. */
     DRAINING,
-    /** It makes no progress. */
+    /** A worker thread has died, or made no progress for {@link Worker.Builder#stallThreshold}. */
     STALLED,
-    /** The database cannot be used now; the worker tries again. */
+    /** The database is unreachable or busy. The worker keeps retrying. */
     UNAVAILABLE,
-    /** Schema, epoch or grants are not as this version needs them. */
+    /**
+     * The store id, epoch, schema, grants or session settings do not match what the worker needs.
+     */
     INCOMPATIBLE,
-    /** It has ended. */
+    /** The worker has shut down. */
     STOPPED
   }
 }

@@ -1,4 +1,4 @@
-/** For the process that runs Work. */
+/** Runs jobs in the background or on demand. Start with {@link dev.handofffence.worker.Worker}. */
 @NullMarked
 package dev.handofffence.worker;
 

@@ -26,11 +26,11 @@ enum Fault {
       return List.of(
           new Change(
               "worker/Claimer",
-              "c -> engine.parts().leases().claim(c, lanes, places, mostOfALane)",
+              "c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition)",
               """
           c -> {
             c.setAutoCommit(false);
-            var lost = engine.parts().leases().claim(c, lanes, places, mostOfALane);
+            var lost = engine.context().leases().claim(c, partitions, slots, maxPerPartition);
             c.rollback();
             c.setAutoCommit(true);
             return lost;
@@ -216,8 +216,8 @@ enum Fault {
       return List.of(
           new Change(
               "worker/Invoker",
-              "report(attempt, contract.definition(), exit, call.invocation.wasPrepared());",
-              "attempt.ends(Exit.CLAIM_RELEASED, \"no_place\", null);"));
+              "applyExit(attempt, contract.definition(), exit, call.invocation.wasPrepared());",
+              "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\", null);"));
     }
   };
 

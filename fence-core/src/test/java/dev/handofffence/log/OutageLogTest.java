@@ -15,7 +15,7 @@ class OutageLogTest {
   private final OutageLog outage = new OutageLog(recorder(), "Reporting");
 
   @Test
-  void outage_isToldWhenItBeginsAndWhenItIsOver() {
+  void outage_isLoggedAtStartAndOnRecovery() {
     outage.succeeded();
     for (int i = 0; i < 1_000; i++) {
       outage.failed("08006");
@@ -36,7 +36,7 @@ class OutageLogTest {
   }
 
   @Test
-  void nextOutage_isToldAtOnce() {
+  void nextOutage_isLoggedImmediately() {
     outage.failed("08006");
     outage.succeeded();
     outage.failed("08006");

@@ -44,9 +44,8 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * What an application, an operator or a driver puts in never comes out of a message, a text or the
- * log. Every marker has the word hush; what replaces it says as much as helps: ids of the library's
- * own, classes, codes and SQLSTATEs.
+ * Application, operator and driver data never appears in exception messages, toString() or logs.
+ * All secret test values contain "hush".
  */
 @Timeout(300)
 class SecretsTest {
@@ -77,9 +76,8 @@ class SecretsTest {
     assertLogged("java.lang.IllegalStateException, DUR103, SQLSTATE 57P01");
   }
 
-  /** An application's own exception may carry anything where the driver's has its state. */
   @Test
-  void sqlStateThatIsNone_isNotLogged() {
+  void malformedSqlState_isNotLogged() {
     run(
         work -> {
           throw new SQLException("hush", "hush password");
@@ -114,18 +112,18 @@ class SecretsTest {
           throw new IllegalStateException("hush");
         });
 
-    assertLogged("the executor threw java.lang.IllegalStateException");
+    assertLogged("the thread pool threw java.lang.IllegalStateException");
   }
 
   @Test
-  void outageOfTheDatabase_isLoggedByStateAlone() {
+  void databaseOutage_logsOnlyTheSqlState() {
     GatedConnections connections = new GatedConnections(database.runtime(), name -> true);
     connections.refuseWith(new SQLException("hush: password of hush", "28P01"));
-    Worker.Builder worker = builder(connections).register(Body.executor(SEND, sending("sent")));
-    try (Worker host = worker.start()) {
+    Worker.Builder builder = builder(connections).register(Body.executor(SEND, sending("sent")));
+    try (Worker worker = builder.start()) {
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
-          .until(() -> host.health().state() == WorkerHealth.State.UNAVAILABLE);
+          .until(() -> worker.health().state() == WorkerHealth.State.UNAVAILABLE);
       connections.open();
     }
 
@@ -133,7 +131,7 @@ class SecretsTest {
   }
 
   @Test
-  void wrongPassword_isNeitherShownNorItsRole() {
+  void authenticationFailure_hidesRoleAndPassword() {
     PGSimpleDataSource wrong = (PGSimpleDataSource) database.runtime();
     wrong.setUser("hush_role");
     wrong.setPassword("hush password");
@@ -144,9 +142,9 @@ class SecretsTest {
   }
 
   @Test
-  void valuesOfThePublicSurface_showNothing() {
+  void toString_hidesApplicationData() {
     List<Object> values = new CopyOnWriteArrayList<>();
-    accept(SEND);
+    enqueue(SEND);
     builder()
         .register(
             Body.executor(
@@ -187,7 +185,7 @@ class SecretsTest {
   }
 
   @Test
-  void refusedValues_areNotRepeated() {
+  void validationErrors_hideApplicationData() {
     String long201 = MARKER + "x".repeat(200);
     assertSilent(() -> WorkFilter.all().withScope(long201));
     assertSilent(() -> AuditInfo.reason("test").commandId("hush hush"));
@@ -223,14 +221,14 @@ class SecretsTest {
 
   private void run(
       WorkContract<String, String> contract, Body<String, String> executors, Executor executor) {
-    accept(SEND);
+    enqueue(SEND);
     builder()
         .threadPool(executor)
         .register(Body.executor(contract, executors))
         .runOnce(1, Duration.ofMinutes(5));
   }
 
-  private UUID accept(WorkContract<String, String> contract) {
+  private UUID enqueue(WorkContract<String, String> contract) {
     return queue().enqueueAndCommit(request(contract)).workId();
   }
 
@@ -266,7 +264,7 @@ class SecretsTest {
     return WorkContract.of(name, payload, PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
   }
 
-  /** Says what it was given, as parsers do. */
+  /** Includes its input in error messages, as many parsers do. */
   private static final class FailingCodec implements PayloadCodec<String> {
 
     @Override

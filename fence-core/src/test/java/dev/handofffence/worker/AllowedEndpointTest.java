@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A handoff in a database that was not named is refused before anything is asked of it. */
+/** A handoff is refused on a database endpoint that is not allowed. */
 class AllowedEndpointTest {
 
   private static Store store;
@@ -51,7 +51,7 @@ class AllowedEndpointTest {
   }
 
   @Test
-  void otherWayToTheDatabase_isAllowed_whenItIsNamed() {
+  void otherEndpoint_isAllowedWhenListed() {
     PGSimpleDataSource pooler =
         (PGSimpleDataSource) store.database.through(proxy, DurableDatabase.RUNTIME);
 
@@ -59,17 +59,17 @@ class AllowedEndpointTest {
   }
 
   @Test
-  void otherWayToTheDatabase_isRefused_whenItIsNotNamed() {
+  void otherEndpoint_isRefusedByDefault() {
     assertThat(handOff(store.database.through(proxy, DurableDatabase.RUNTIME)))
         .isInstanceOfSatisfying(
             FenceException.class,
             refused -> assertThat(refused.problem()).isEqualTo(Problem.STORE_MISMATCH));
   }
 
-  /** Returns what the fence threw; null when it prepared the handoff. */
+  /** Returns the fence's exception, or null if the handoff was prepared. */
   private static @Nullable Throwable handOff(DataSource application, String... allowed) {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkQueue.Builder queue = WorkQueue.builder(store.database.runtime());
     for (String url : allowed) {
       queue.allowEndpoint(url);
@@ -79,12 +79,12 @@ class AllowedEndpointTest {
             .dispatcher(store.database.dispatcher())
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     work -> {
                       thrown.set(catchThrowable(() -> handOff(work.fence(), application)));
                       return WorkExit.retryBeforeEffect("asked");
                     }));
-    store.enqueue(definition);
+    store.enqueue(contract);
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).attempts()).isOne();
     return thrown.get();
   }

@@ -14,60 +14,60 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Attempts that may be repeated wait a moment for a place; then they are handed back. */
+/** Prefetched claims are released if no slot becomes free in time. */
 @Timeout(300)
 class ClaimReleaseTest {
 
   private static final int FAST = 40;
-  private static final int PLACES = 2;
+  private static final int SLOTS = 2;
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
-  private final CountDownLatch mayEnd = new CountDownLatch(1);
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
+  private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final AtomicInteger begun = new AtomicInteger();
-  private Worker.Builder worker;
+  private Worker.Builder builder;
 
   @BeforeEach
   void build() {
-    worker = store.builder().concurrency(PLACES).register(Body.executor(definition, work -> run()));
+    builder = store.builder().concurrency(SLOTS).register(Body.executor(contract, work -> run()));
   }
 
   @AfterEach
   void close() {
-    mayEnd.countDown();
+    mayFinish.countDown();
     store.close();
   }
 
   @Test
-  void hostWhoseExecutorsBecomeSlow_holdsOnlyWhatRuns() {
-    accept(3 * FAST);
-    try (Worker host = worker.start()) {
+  void slowExecutors_causePrefetchedClaimsToBeReleased() {
+    enqueue(3 * FAST);
+    try (Worker worker = builder.start()) {
       untilOnlyWhatRunsIsClaimed();
 
-      mayEnd.countDown();
+      mayFinish.countDown();
       WorkerFixture.until(() -> count("true").equals("0"));
-      WorkerFixture.until(() -> host.health().running() == 0);
+      WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
-  /** It once slept until its next poll with Work in its hands that had no place. */
+  /** The release must not wait for the next poll. */
   @Test
-  void hostThatFindsNothingMore_holdsOnlyWhatRuns() {
-    accept(FAST + PLACES + 3);
-    try (Worker host = worker.pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER).start()) {
+  void emptyQueue_doesNotDelayTheRelease() {
+    enqueue(FAST + SLOTS + 3);
+    try (Worker worker = builder.pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER).start()) {
       untilOnlyWhatRunsIsClaimed();
-      mayEnd.countDown();
-      WorkerFixture.until(() -> host.health().running() == 0);
+      mayFinish.countDown();
+      WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
   @Test
-  void hostThatStops_leavesNothingClaimed() {
-    accept(3 * FAST);
-    try (Worker host = worker.start()) {
-      WorkerFixture.until(() -> begun.get() == FAST + PLACES);
-      mayEnd.countDown();
-      assertThat(host.drain(WorkerFixture.PATIENCE)).isTrue();
+  void workerThatStops_leavesNothingClaimed() {
+    enqueue(3 * FAST);
+    try (Worker worker = builder.start()) {
+      WorkerFixture.until(() -> begun.get() == FAST + SLOTS);
+      mayFinish.countDown();
+      assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
     }
 
     assertThat(count("lease_owner IS NOT NULL")).isEqualTo("0");
@@ -75,18 +75,18 @@ class ClaimReleaseTest {
 
   private WorkExit<String> run() throws InterruptedException {
     if (begun.incrementAndGet() > FAST) {
-      mayEnd.await();
+      mayFinish.await();
     }
     return WorkExit.succeeded("sent");
   }
 
-  private void accept(int works) {
-    IntStream.range(0, works).forEach(n -> store.enqueue(definition));
+  private void enqueue(int jobs) {
+    IntStream.range(0, jobs).forEach(n -> store.enqueue(contract));
   }
 
   private void untilOnlyWhatRunsIsClaimed() {
-    WorkerFixture.until(() -> begun.get() == FAST + PLACES);
-    WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(PLACES)));
+    WorkerFixture.until(() -> begun.get() == FAST + SLOTS);
+    WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
   }
 
   private String count(String condition) {

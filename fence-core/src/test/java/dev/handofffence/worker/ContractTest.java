@@ -16,9 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Work that this runtime cannot run is left or suspended, before any permit, and nothing is lost.
- */
+/** A worker leaves jobs that it cannot run to other workers. */
 class ContractTest {
 
   private static final Body<String, String> SENDS = work -> WorkExit.succeeded("sent");
@@ -36,7 +34,7 @@ class ContractTest {
   }
 
   @Test
-  void unregisteredContract_isNotEvenDiscovered() {
+  void unregisteredContract_isNotClaimed() {
     WorkContract<String, String> known = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> unknown = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(known, SENDS);
@@ -55,7 +53,7 @@ class ContractTest {
   }
 
   @Test
-  void executorThatIsRegisteredAfterAPass_runsInTheNextOne() {
+  void executorThatIsRegisteredAfterARun_runsInTheNextOne() {
     WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(first, SENDS);
@@ -68,7 +66,7 @@ class ContractTest {
   }
 
   @Test
-  void otherVersion_isLeftToARuntimeThatHasIt() {
+  void otherVersion_isLeftToOtherWorkers() {
     WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
     Worker.Builder oldRuntime = store.worker(older, SENDS);
@@ -103,25 +101,25 @@ class ContractTest {
 
   @Test
   void payloadThatWasChangedInTheStore_isNotRun() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
 
-    store.worker(definition, SENDS).runOnce(8, Duration.ofMinutes(5));
+    store.worker(contract, SENDS).runOnce(8, Duration.ofMinutes(5));
 
     assertLeftToOthers(work, "payload_hash_mismatch");
   }
 
   @Test
-  void resultThatCannotBeEncoded_isAnUnknownOutcome() {
-    WorkContract<String, String> definition =
+  void unencodableResult_isAmbiguous() {
+    WorkContract<String, String> contract =
         WorkContract.of(
             "notes.unencodable",
             PayloadCodecs.text(),
             new UndecodableText("text"),
             ProviderSafety.MANUAL_RESOLUTION);
-    Worker.Builder worker = store.worker(definition, SENDS);
-    UUID work = store.enqueue(definition);
+    Worker.Builder worker = store.worker(contract, SENDS);
+    UUID work = store.enqueue(contract);
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
@@ -130,9 +128,9 @@ class ContractTest {
     assertThat(store.history(work)).endsWith("suspended:result_unencodable");
   }
 
-  private static void runWith(WorkContract<String, String> accepted, PayloadCodec<String> payload) {
+  private static void runWith(WorkContract<String, String> enqueued, PayloadCodec<String> payload) {
     WorkContract<String, String> deployed =
-        WorkContract.of(accepted.name(), payload, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
+        WorkContract.of(enqueued.name(), payload, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
     store.worker(deployed, SENDS).runOnce(8, Duration.ofMinutes(5));
   }
 

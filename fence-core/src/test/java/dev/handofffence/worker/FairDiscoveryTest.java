@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A tenant with much that is due first, or urgent, does not keep others from their turn. */
+/** A scope with a large or high-priority backlog does not starve other scopes. */
 @Timeout(300)
 class FairDiscoveryTest {
 
@@ -41,10 +41,10 @@ class FairDiscoveryTest {
 
   @Test
   void floodedScope_doesNotStarveAnother() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    flood(definition, 5);
-    List<UUID> quiet = accept(definition, QUIET, 3);
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    flood(contract, 5);
+    List<UUID> quiet = enqueue(contract, QUIET, 3);
 
     worker.runOnce(16, Duration.ofMinutes(5));
 
@@ -52,11 +52,11 @@ class FairDiscoveryTest {
   }
 
   @Test
-  void floodOfUrgentWork_doesNotStarveAnotherScope() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(4, definition);
-    flood(definition, 9);
-    UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
+  void floodOfUrgentJob_doesNotStarveAnotherScope() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(4, contract);
+    flood(contract, 9);
+    UUID quiet = store.enqueue(QUIET, contract, r -> r.priority(0));
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
@@ -67,9 +67,9 @@ class FairDiscoveryTest {
   void floodedContract_doesNotStarveAnother() {
     var flooded = Store.definition(ProviderSafety.IDEMPOTENT);
     var other = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, flooded, other);
+    Worker.Builder worker = newWorker(1, flooded, other);
     flood(flooded, 5);
-    List<UUID> quiet = accept(other, "flood", 3);
+    List<UUID> quiet = enqueue(other, "flood", 3);
 
     worker.runOnce(16, Duration.ofMinutes(5));
 
@@ -78,26 +78,26 @@ class FairDiscoveryTest {
 
   @Test
   void expiredLeaseBehindAFlood_isRecovered() throws SQLException {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    UUID lost = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    UUID lost = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
     store.lease(Store.SCOPE, lost, UUID.randomUUID());
     store.expireLease(lost);
-    flood(definition, 5);
+    flood(contract, 5);
 
     assertThat(worker.runOnce(8, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.permits(lost)).startsWith("unresolved");
   }
 
-  /** Each pass goes on where the one before it ended. */
+  /** Each run continues from the previous run's round-robin position. */
   @Test
-  void everyScope_getsItsTurn_overManyPasses() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(4, definition);
-    flood(definition, 5);
+  void everyScope_isServedAcrossRuns() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(4, contract);
+    flood(contract, 5);
     List<UUID> quiet =
-        IntStream.range(0, 60).mapToObj(n -> accept(definition, "one-" + n, 1).get(0)).toList();
+        IntStream.range(0, 60).mapToObj(n -> enqueue(contract, "one-" + n, 1).get(0)).toList();
 
     IntStream.range(0, 40).forEach(n -> worker.runOnce(4, Duration.ofMinutes(5)));
 
@@ -105,16 +105,16 @@ class FairDiscoveryTest {
   }
 
   @Test
-  void scopesWithNothingDueYet_doNotHoldUpTheTurns() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    flood(definition, 5);
-    WorkRows.of(store.database, definition)
+  void scopesWithOnlyFutureJobs_doNotDelayOthers() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    flood(contract, 5);
+    WorkRows.of(store.database, contract)
         .inScopes("'later-' || n")
         .priority(9)
         .due("now() + interval '1 hour'")
         .write(500);
-    UUID quiet = accept(definition, QUIET, 1).get(0);
+    UUID quiet = enqueue(contract, QUIET, 1).get(0);
 
     worker.runOnce(40, Duration.ofMinutes(5));
 
@@ -122,46 +122,44 @@ class FairDiscoveryTest {
   }
 
   @Test
-  void dueWork_behindUrgentWorkOfItsScopeThatIsNotDueYet_hasItsTurn() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    flood(definition, 5);
+  void futureHighPriorityJobs_doNotHideDueJobs() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    flood(contract, 5);
     for (int priority : List.of(9, 7, 6)) {
-      WorkRows.of(store.database, definition)
+      WorkRows.of(store.database, contract)
           .inScopes("'quiet'")
           .priority(priority)
           .due("now() + interval '1 hour'")
           .write(20);
     }
-    UUID quiet = store.enqueue(QUIET, definition, r -> r.priority(0));
+    UUID quiet = store.enqueue(QUIET, contract, r -> r.priority(0));
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
   }
 
-  /** Turns are for those who would wait; what goes first still has half of the places. */
   @Test
-  void urgentWork_goesFirst_whoeverElseHasATurn() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(2, definition);
-    flood(definition, 5, "'flood-' || n % 20");
-    UUID urgent = store.enqueue("urgent", definition, r -> r.priority(9));
+  void highPriorityJob_isClaimedFirstAcrossScopes() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(2, contract);
+    flood(contract, 5, "'flood-' || n % 20");
+    UUID urgent = store.enqueue("urgent", contract, r -> r.priority(9));
 
     worker.runOnce(2, Duration.ofMinutes(5));
 
     assertThat(urgent).matches(FairDiscoveryTest::hasSucceeded);
   }
 
-  /** What another session has locked stays at the head of its lane, and is tried in vain. */
   @ParameterizedTest
   @ValueSource(ints = {4, 12})
-  void lockedHeadOfALane_doesNotHideTheRestOfIt(int lockedWorks) throws SQLException {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    flood(definition, 5);
-    List<UUID> head = accept(definition, QUIET, lockedWorks);
-    UUID behind = store.enqueue(QUIET, definition, r -> r.priority(0));
+  void lockedJobs_doNotHideTheRestOfTheirScope(int lockedJobs) throws SQLException {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    flood(contract, 5);
+    List<UUID> head = enqueue(contract, QUIET, lockedJobs);
+    UUID behind = store.enqueue(QUIET, contract, r -> r.priority(0));
 
     whileLocked(head, () -> worker.runOnce(400, Duration.ofMinutes(5)));
 
@@ -169,13 +167,13 @@ class FairDiscoveryTest {
   }
 
   @Test
-  void expiredLeases_ofLockedWorks_doNotHideAnother() throws SQLException {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = runtime(1, definition);
-    flood(definition, 5);
+  void expiredLeases_ofLockedJobs_doNotHideAnother() throws SQLException {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = newWorker(1, contract);
+    flood(contract, 5);
     List<UUID> lost =
         IntStream.range(0, 6)
-            .mapToObj(n -> store.enqueue(Store.SCOPE, definition, r -> r.priority(0)))
+            .mapToObj(n -> store.enqueue(Store.SCOPE, contract, r -> r.priority(0)))
             .toList();
     lost.forEach(work -> store.lease(Store.SCOPE, work, UUID.randomUUID()));
     lost.forEach(store::expireLease);
@@ -185,9 +183,9 @@ class FairDiscoveryTest {
     assertThat(store.permits(lost.get(5))).startsWith("unresolved");
   }
 
-  private static void whileLocked(List<UUID> works, Runnable action) throws SQLException {
+  private static void whileLocked(List<UUID> jobs, Runnable action) throws SQLException {
     try (CallerSession session = CallerSession.open(store.database.superuser())) {
-      for (UUID work : works) {
+      for (UUID work : jobs) {
         session.execute("SELECT FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
       }
       action.run();
@@ -195,33 +193,30 @@ class FairDiscoveryTest {
   }
 
   @SafeVarargs
-  private static Worker.Builder runtime(
-      int concurrency, WorkContract<String, String>... definitions) {
+  private static Worker.Builder newWorker(
+      int concurrency, WorkContract<String, String>... contracts) {
     Worker.Builder builder = store.builder().concurrency(concurrency);
-    for (WorkContract<String, String> definition : definitions) {
-      builder.register(Body.executor(definition, WorkerFixture.succeeding()));
+    for (WorkContract<String, String> contract : contracts) {
+      builder.register(Body.executor(contract, WorkerFixture.succeeding()));
     }
     return builder;
   }
 
-  /** All of it was due before whatever a test accepts. */
-  private static void flood(WorkContract<String, String> definition, int priority) {
-    flood(definition, priority, "'flood'");
+  /** Inserts a backlog that is due before any job the test enqueues. */
+  private static void flood(WorkContract<String, String> contract, int priority) {
+    flood(contract, priority, "'flood'");
   }
 
-  private static void flood(WorkContract<String, String> definition, int priority, String scope) {
-    WorkRows.of(store.database, definition)
+  private static void flood(WorkContract<String, String> contract, int priority, String scope) {
+    WorkRows.of(store.database, contract)
         .inScopes(scope)
         .priority(priority)
         .due("now() - interval '1 hour' + n * interval '1 millisecond'")
         .write(FLOOD);
   }
 
-  private static List<UUID> accept(
-      WorkContract<String, String> definition, String scope, int works) {
-    return IntStream.range(0, works)
-        .mapToObj(n -> store.enqueue(scope, definition, r -> r))
-        .toList();
+  private static List<UUID> enqueue(WorkContract<String, String> contract, String scope, int jobs) {
+    return IntStream.range(0, jobs).mapToObj(n -> store.enqueue(scope, contract, r -> r)).toList();
   }
 
   private static boolean hasSucceeded(UUID work) {

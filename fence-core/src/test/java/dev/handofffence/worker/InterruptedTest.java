@@ -16,7 +16,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Interrupts stop threads; they say nothing about a contract, and nothing about an effect. */
+/** Interrupts in executors and codecs. */
 class InterruptedTest {
 
   private final Store store = new Store();
@@ -56,21 +56,21 @@ class InterruptedTest {
 
     UUID work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
 
-    assertThat(store.history(work)).endsWith("no_effect:interrupted_before_it_began");
+    assertThat(store.history(work)).endsWith("no_effect:interrupted_before_start");
     assertThat(store.state(work)).isEqualTo("ready");
     run(given -> WorkExit.succeeded("sent"), unused);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  @SuppressWarnings("NullAway") // what an application does that is not held to null-safety
+  @SuppressWarnings("NullAway") // simulates an application without null checking
   void executorWithoutAnExit_isAmbiguous() {
     UUID work = run(given -> null, new AtomicBoolean());
 
     assertThat(store.history(work)).endsWith("suspended:no_exit");
   }
 
-  /** Text that is read with the help of a service. */
+  /** A codec that is interrupted while decoding. */
   private record InterruptedText() implements PayloadCodec<String> {
 
     @Override
@@ -109,12 +109,12 @@ class InterruptedTest {
                             })
                         .start())
             .register(Body.executor(contract, executors));
-    UUID work = accepted();
+    UUID work = enqueued();
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }
 
-  private UUID accepted() {
+  private UUID enqueued() {
     String waiting = store.database.queryValue("SELECT min(work_id::text) FROM durable.dispatch");
     return waiting.equals("null") ? store.enqueue(definition) : UUID.fromString(waiting);
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every permitted attempt is reported, whatever its executor throws and the store refuses. */
+/** Outcomes are recorded despite executor exceptions and database errors. */
 @Timeout(300)
 class OutcomeRecordingTest {
 
@@ -39,26 +39,26 @@ class OutcomeRecordingTest {
   }
 
   @Test
-  void exceptionThatCannotBeDescribed_isReported() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker =
+  void exceptionThatCannotBeDescribed_isRecorded() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder builder =
         store.worker(
-            definition,
+            contract,
             work -> {
               throw new Undescribable();
             });
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
 
-    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
+    assertThat(builder.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     assertThat(store.history(work)).endsWith("unresolved:executor_exception");
   }
 
   @Test
-  void rejectionThatCannotBeDescribed_isReportedAndGivesThePlaceBack() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void rejectionThatCannotBeDescribed_isRecordedAndFreesTheSlot() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     AtomicBoolean rejected = new AtomicBoolean();
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder()
             .concurrency(1)
@@ -69,86 +69,85 @@ class OutcomeRecordingTest {
                   }
                   task.run();
                 })
-            .register(Body.executor(definition, WorkerFixture.succeeding()));
-    UUID work = store.enqueue(definition);
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
+    UUID work = store.enqueue(contract);
 
-    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
+    assertThat(builder.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
     assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
 
     store.makeDue(work);
-    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
+    assertThat(builder.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"42501", "P0001"})
-  void reportThatTheStoreRefuses_doesNotHoldUpTheOthers(String sqlState) throws Exception {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker =
-        store.builder().concurrency(8).register(Body.executor(definition, endingTogether(8)));
-    List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
-    UUID culprit = works.get(3);
+  void rejectedOutcome_doesNotBlockOthers(String sqlState) throws Exception {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder builder =
+        store.builder().concurrency(8).register(Body.executor(contract, endingTogether(8)));
+    List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
+    UUID culprit = jobs.get(3);
     refuse("NEW.work_id = '" + culprit + "'", sqlState);
 
-    CompletableFuture<RunResult> pass =
-        Background.supply(() -> worker.runOnce(8, Duration.ofMinutes(5)));
+    CompletableFuture<RunResult> run =
+        Background.supply(() -> builder.runOnce(8, Duration.ofMinutes(5)));
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
         .untilAsserted(
             () ->
-                assertThat(works)
+                assertThat(jobs)
                     .filteredOn(w -> !w.equals(culprit))
                     .allMatch(w -> store.state(w).equals("succeeded")));
     assertThat(store.state(culprit)).isEqualTo("leased");
 
-    acceptAgain();
-    assertThat(pass.get().succeeded()).isEqualTo(8);
+    stopRejecting();
+    assertThat(run.get().succeeded()).isEqualTo(8);
   }
 
-  /** Between two tries of the report it once took nothing, and called itself healthy. */
   @Test
-  void hostWhoseReportIsRefused_goesOn() {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    UUID culprit = store.enqueue(definition);
+  void rejectedOutcome_doesNotStopClaiming() {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    UUID culprit = store.enqueue(contract);
     refuse("NEW.work_id = '" + culprit + "'", "P0001");
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
-    try (Worker host = worker.start()) {
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
+    try (Worker worker = builder.start()) {
       WorkerFixture.until(() -> refusals() >= 6);
 
-      List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
+      List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(contract)).toList();
       others.forEach(work -> WorkerFixture.untilSucceeded(store, work));
 
       assertThat(store.state(culprit)).isEqualTo("leased");
-      acceptAgain();
-      WorkerFixture.until(() -> host.health().running() == 0);
+      stopRejecting();
+      WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
-  /** More reports than make a batch by themselves wait for the store, and none is forgotten. */
+  /** The pending outcomes exceed one batch. */
   @Test
-  void manyReports_outlastAnOutage() throws Exception {
-    var definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker =
-        store.builder().concurrency(210).register(Body.executor(definition, endingTogether(210)));
-    IntStream.range(0, 210).forEach(n -> store.enqueue(definition));
+  void pendingOutcomes_surviveAnOutage() throws Exception {
+    var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder builder =
+        store.builder().concurrency(210).register(Body.executor(contract, endingTogether(210)));
+    IntStream.range(0, 210).forEach(n -> store.enqueue(contract));
     refuse("true", "57P01");
 
-    CompletableFuture<RunResult> pass =
-        Background.supply(() -> worker.runOnce(210, Duration.ofMinutes(5)));
+    CompletableFuture<RunResult> run =
+        Background.supply(() -> builder.runOnce(210, Duration.ofMinutes(5)));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> refusals() >= 2);
 
-    acceptAgain();
-    assertThat(pass.get().succeeded()).isEqualTo(210);
+    stopRejecting();
+    assertThat(run.get().succeeded()).isEqualTo(210);
   }
 
-  private static Body<String, String> endingTogether(int works) {
-    CyclicBarrier all = new CyclicBarrier(works);
+  private static Body<String, String> endingTogether(int jobs) {
+    CyclicBarrier all = new CyclicBarrier(jobs);
     return work -> {
       all.await();
       return WorkExit.succeeded("sent");
     };
   }
 
-  /** The count outlives the transactions that are rolled back. */
+  /** Counts rejections with a sequence, which survives rollbacks. */
   private void refuse(String which, String sqlState) {
     store.database.execute(
         """
@@ -170,11 +169,10 @@ class OutcomeRecordingTest {
             "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM public.refusal"));
   }
 
-  private void acceptAgain() {
+  private void stopRejecting() {
     store.database.execute("DROP TRIGGER refuse ON durable.permit");
   }
 
-  /** Methods of an exception are code of the application's. */
   private static final class Undescribable extends RuntimeException {
 
     private static final long serialVersionUID = 1;

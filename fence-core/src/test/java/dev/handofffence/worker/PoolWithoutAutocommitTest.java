@@ -24,8 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pools are often configured with autocommit off. The library's own transactions commit all the
- * same, and connections go back as they came.
+ * With autocommit disabled in the pool, the library still commits its own transactions and restores
+ * the setting.
  */
 class PoolWithoutAutocommitTest {
 
@@ -33,13 +33,13 @@ class PoolWithoutAutocommitTest {
   private final HikariDataSource runtimePool = pool(DurableDatabase.RUNTIME);
   private final HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER);
   private final HikariDataSource operatorPool = pool(DurableDatabase.OPERATOR);
-  private final WorkContract<String, String> definition =
+  private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
   private final Worker.Builder worker =
       store
           .builder(runtimePool)
           .dispatcher(dispatcherPool)
-          .register(Body.executor(definition, work -> WorkExit.succeeded("sent")));
+          .register(Body.executor(contract, work -> WorkExit.succeeded("sent")));
 
   @AfterEach
   void close() throws SQLException {
@@ -54,8 +54,8 @@ class PoolWithoutAutocommitTest {
   }
 
   @Test
-  void work_isAcceptedRunAndLookedAt() {
-    UUID work = store.enqueue(definition);
+  void job_isEnqueuedRunAndListed() {
+    UUID work = store.enqueue(contract);
     assertThat(store.state(work)).as("committed").isEqualTo("ready");
 
     worker.runOnce(1, Duration.ofMinutes(5));
@@ -68,7 +68,7 @@ class PoolWithoutAutocommitTest {
 
   @Test
   void cancellation_commits() {
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
 
     assertDone(operator().cancel(about(Store.SCOPE, work), TICKET));
 

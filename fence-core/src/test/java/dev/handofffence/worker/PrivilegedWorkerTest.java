@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A superuser's host works, so only this check says that it isolates no tenants. */
+/** A worker warns if its role bypasses row-level security. */
 @Timeout(300)
 class PrivilegedWorkerTest {
 
@@ -26,7 +26,7 @@ class PrivilegedWorkerTest {
 
   @Test
   void superuser_isWarnedAboutOnce() {
-    String log = logOfAHost(store.database.superuser());
+    String log = workerLog(store.database.superuser());
 
     assertThat(Pattern.compile(WARNING).matcher(log).results()).hasSize(1);
     assertThat(log).contains("SUPERUSER").doesNotContain("CREATEDB");
@@ -34,18 +34,18 @@ class PrivilegedWorkerTest {
 
   @Test
   void restrictedRole_isNotWarnedAbout() {
-    assertThat(logOfAHost(store.database.runtime())).doesNotContain(WARNING);
+    assertThat(workerLog(store.database.runtime())).doesNotContain(WARNING);
   }
 
-  /** Several reports long. */
-  private String logOfAHost(DataSource runtimeDataSource) {
-    Worker.Builder worker =
+  /** Captures the log over several heartbeats. */
+  private String workerLog(DataSource runtimeDataSource) {
+    Worker.Builder builder =
         store
             .builder(runtimeDataSource)
             .register(Body.executor(WorkerFixture.keyed(), WorkerFixture.succeeding()));
     try (CapturedLog log = CapturedLog.start();
-        Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+        Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       for (int report = 0; report < 3; report++) {
         String last = heartbeat();
         WorkerFixture.until(() -> !heartbeat().equals(last));

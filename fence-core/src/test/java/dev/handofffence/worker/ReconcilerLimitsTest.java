@@ -28,173 +28,173 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a reconciler that is slow, wrong, or asked at a bad time cannot do to others. */
+/** Slow or failing reconcilers do not affect other jobs. */
 @Timeout(300)
 class ReconcilerLimitsTest {
 
   private static final Duration SHORT = Duration.ofSeconds(1);
 
-  private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
+  private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
 
-  private final CountDownLatch mayAnswer = new CountDownLatch(1);
-  private final AtomicInteger asked = new AtomicInteger();
+  private final CountDownLatch mayReturn = new CountDownLatch(1);
+  private final AtomicInteger reconcileCount = new AtomicInteger();
   private final Store store = new Store();
 
   @AfterEach
   void close() {
-    mayAnswer.countDown();
+    mayReturn.countDown();
     store.close();
   }
 
   @Test
-  void providersThatDoNotAnswer_holdUpNoOtherWork() throws Exception {
+  void unresponsiveProvider_doesNotBlockOtherJobs() throws Exception {
     WorkContract<String, String> silent = reconciled();
     WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder()
             .concurrency(2)
-            .register(Body.executor(silent, LOSING, hanging()))
+            .register(Body.executor(silent, RETURNS_AMBIGUOUS, hanging()))
             .register(Body.executor(other, WorkerFixture.succeeding()));
     for (int i = 0; i < 4; i++) {
-      inDoubt(silent);
+      ambiguousJob(silent);
     }
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       Waits.until(store.database, "SELECT max(reconcile_count) = 1 FROM durable.dispatch");
 
       UUID work = store.enqueue(other);
 
       Waits.until(store.database, hasSucceeded(work));
       WorkerFixture.until(
-          () -> host.health().running() == asked.get()); // its attempt ends after its row
-      mayAnswer.countDown();
+          () -> worker.health().running() == reconcileCount.get()); // health lags the commit
+      mayReturn.countDown();
     }
   }
 
   @Test
-  void reconcilerThatDoesNotAnswer_isNotAskedAboutTheSameWorkMeanwhile() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, hanging());
-    UUID work = inDoubt(definition);
+  void runningReconciler_isNotCalledAgainForTheSameJob() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, hanging());
+    UUID work = ambiguousJob(contract);
     CompletableFuture<RunResult> first =
-        Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
+        Background.supply(() -> builder.runOnce(100, Duration.ofMinutes(5)));
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
     makeDue(work);
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
-    mayAnswer.countDown();
+    mayReturn.countDown();
     assertThat(first)
         .succeedsWithin(300, TimeUnit.SECONDS)
         .matches(r -> r.reconcilerCalls() == 1 && r.reconciled() == 0);
-    assertThat(asked).hasValue(1);
+    assertThat(reconcileCount).hasValue(1);
   }
 
   @Test
-  void reconciler_isToldToStopAfterTheDurationOfALease() {
-    WorkContract<String, String> definition = reconciled();
-    CountDownLatch told = new CountDownLatch(1);
-    Worker.Builder worker =
-        runtime(
-            definition,
+  void reconciler_isCanceledAfterTheLeaseDuration() {
+    WorkContract<String, String> contract = reconciled();
+    CountDownLatch notified = new CountDownLatch(1);
+    Worker.Builder builder =
+        newWorker(
+            contract,
             (work, token) -> {
-              token.onCancel(told::countDown);
-              told.await();
+              token.onCancel(notified::countDown);
+              notified.await();
               return Evidence.unknown();
             });
-    inDoubt(definition);
+    ambiguousJob(contract);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)))
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
   }
 
   @Test
-  void executorThatStillRuns_keepsItsRuntimeFromAsking() throws Exception {
-    WorkContract<String, String> definition =
-        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+  void runningExecutor_defersReconciliationInItsWorker() throws Exception {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID[] work = new UUID[1];
     CountDownLatch maySend = new CountDownLatch(1);
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder()
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     running -> {
                       store.expireLease(work[0]);
                       maySend.await();
                       return WorkExit.ambiguous("lost");
                     },
-                    answering(Evidence.notApplied())));
-    work[0] = store.enqueue(definition);
-    CompletableFuture<RunResult> pass =
-        Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
+                    returning(Evidence.notApplied())));
+    work[0] = store.enqueue(contract);
+    CompletableFuture<RunResult> run =
+        Background.supply(() -> builder.runOnce(100, Duration.ofMinutes(5)));
     Waits.until(
         store.database,
         "SELECT count(*) = 1 FROM durable.dispatch WHERE lease_expires_at < clock_timestamp()");
-    Background.supply(() -> store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5)))
+    Background.supply(
+            () -> store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5)))
         .get();
     assertThat(store.state(work[0])).isEqualTo("suspended/reconciliation_required");
     makeDue(work[0]);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     maySend.countDown();
-    assertThat(pass).succeedsWithin(300, TimeUnit.SECONDS);
-    assertThat(pass.get().reconciled()).isEqualTo(1);
+    assertThat(run).succeedsWithin(300, TimeUnit.SECONDS);
+    assertThat(run.get().reconciled()).isEqualTo(1);
     assertThat(store.state(work[0])).isEqualTo("ready");
   }
 
   @Test
-  void floodOfOneScope_hidesNoOther() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, answering(Evidence.unknown()));
+  void floodedScope_doesNotStarveReconciliation() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, returning(Evidence.unknown()));
     for (int i = 0; i < 30; i++) {
-      inDoubt(definition);
+      ambiguousJob(contract);
     }
     String quiet = "tenant-b";
-    UUID work = store.enqueue(quiet, definition, request -> request);
-    store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5));
+    UUID work = store.enqueue(quiet, contract, request -> request);
+    store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
 
-    worker.runOnce(10, Duration.ofMinutes(5));
+    builder.runOnce(10, Duration.ofMinutes(5));
 
     assertThat(store.dispatch(work, "reconcile_count")).isEqualTo("1");
   }
 
   @Test
-  void allOfAScope_areAskedAboutInOnePass() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
+  void oneRun_reconcilesAllJobsOfAScope() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     for (int i = 0; i < 10; i++) {
-      inDoubt(definition);
+      ambiguousJob(contract);
     }
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(10);
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(10);
   }
 
   @Test
-  void lockedRow_isPassedOver() throws SQLException {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
-    UUID locked = inDoubt(definition);
-    UUID free = inDoubt(definition);
-    try (Connection rival = store.database.superuser().getConnection();
-        Statement statement = rival.createStatement()) {
-      rival.setAutoCommit(false);
+  void lockedJob_isSkipped() throws SQLException {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
+    UUID locked = ambiguousJob(contract);
+    UUID free = ambiguousJob(contract);
+    try (Connection competing = store.database.superuser().getConnection();
+        Statement statement = competing.createStatement()) {
+      competing.setAutoCommit(false);
       statement.execute("SELECT FROM durable.dispatch WHERE work_id = '" + locked + "' FOR UPDATE");
 
-      assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
-      rival.rollback();
+      assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
+      competing.rollback();
     }
     assertThat(store.state(free)).isEqualTo("succeeded");
   }
 
   @Test
-  void runtimeOfAnOldEpoch_movesNothing() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder old = runtime(definition, answering(Evidence.applied(null)));
-    UUID work = inDoubt(definition);
+  void workerOfAnOldEpoch_changesNothing() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder old = newWorker(contract, returning(Evidence.applied(null)));
+    UUID work = ambiguousJob(contract);
     store.rotateEpoch();
     String before = store.everythingOf(work);
 
@@ -204,49 +204,50 @@ class ReconcilerLimitsTest {
   }
 
   @Test
-  void releasedEpoch_isAskedAboutAgain() {
-    WorkContract<String, String> definition = reconciled();
-    UUID work = inDoubt(definition);
+  void releasedJob_isReconciledInTheNewEpoch() {
+    WorkContract<String, String> contract = reconciled();
+    UUID work = ambiguousJob(contract);
     store.rotateEpoch();
-    Worker.Builder worker = runtime(definition, answering(Evidence.applied(null)));
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     assertDone(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
     makeDue(work);
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void executorThatThrowsWhatItMayNot_isSurvived() {
-    WorkContract<String, String> definition = reconciled();
+  void checkedExceptionFromThreadPool_leaksNoSlot() {
+    WorkContract<String, String> contract = reconciled();
 
-    UUID work = inDoubt(definition);
-    Worker.Builder worker =
+    UUID work = ambiguousJob(contract);
+    Worker.Builder builder =
         store
             .builder()
             .threadPool(
                 task -> {
                   throw ReconcilerLimitsTest.<Error>sneaky(new IOException("full"));
                 })
-            .register(Body.executor(definition, LOSING, answering(Evidence.applied(null))));
+            .register(
+                Body.executor(contract, RETURNS_AMBIGUOUS, returning(Evidence.applied(null))));
 
     for (int i = 0; i < 20; i++) {
-      assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+      assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
       makeDue(work);
     }
   }
 
   @Test
-  void stopNow_saysThatAReconcilerWasGivenUp() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, hanging());
-    inDoubt(definition);
-    Worker host = worker.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
+  void close_abandonsAStuckReconciler() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, hanging());
+    ambiguousJob(contract);
+    Worker worker = builder.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
     Waits.until(store.database, "SELECT reconcile_count = 1 FROM durable.dispatch");
 
-    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
+    assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
   }
 
   private WorkContract<String, String> reconciled() {
@@ -257,25 +258,25 @@ class ReconcilerLimitsTest {
 
   private WorkReconciler<String, String> hanging() {
     return (work, token) -> {
-      asked.incrementAndGet();
-      mayAnswer.await();
+      reconcileCount.incrementAndGet();
+      mayReturn.await();
       return Evidence.unknown();
     };
   }
 
-  private static WorkReconciler<String, String> answering(Evidence<String> answer) {
+  private static WorkReconciler<String, String> returning(Evidence<String> answer) {
     return (work, token) -> answer;
   }
 
-  private Worker.Builder runtime(
-      WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
-    return store.builder().register(Body.executor(definition, LOSING, reconciler));
+  private Worker.Builder newWorker(
+      WorkContract<String, String> contract, WorkReconciler<String, String> reconciler) {
+    return store.builder().register(Body.executor(contract, RETURNS_AMBIGUOUS, reconciler));
   }
 
-  private UUID inDoubt(WorkContract<String, String> definition) {
+  private UUID ambiguousJob(WorkContract<String, String> contract) {
     UUID work = // only the reconciler needs the short lease
-        store.enqueue(definition.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
-    store.worker(definition, LOSING).runOnce(100, Duration.ofMinutes(5));
+        store.enqueue(contract.timeout(Duration.ofHours(1)).leaseDuration(Duration.ofHours(1)));
+    store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
     return work;
   }
@@ -291,7 +292,7 @@ class ReconcilerLimitsTest {
   @SuppressWarnings({
     "unchecked",
     "TypeParameterUnusedInFormals"
-  }) // the point is to throw what the compiler would not let pass
+  }) // throws an undeclared checked exception
   private static <E extends Throwable> E sneaky(Throwable thrown) throws E {
     throw (E) thrown;
   }

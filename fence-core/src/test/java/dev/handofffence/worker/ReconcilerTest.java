@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Registered reconcilers decide about unknown outcomes (protocol section 9). */
+/** Reconcilers resolve ambiguous outcomes. */
 class ReconcilerTest {
 
   private static final String AMBIGUOUS = "suspended/reconciliation_required";
 
-  private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
+  private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
 
   private static Store store;
 
@@ -47,12 +47,12 @@ class ReconcilerTest {
   }
 
   @Test
-  void applied_endsAsSucceededWithTheResultThatTheProviderTold() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("no. 7"));
-    UUID work = inDoubt(worker, definition);
+  void applied_succeedsWithTheProvidersResult() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("no. 7"));
+    UUID work = ambiguousJob(builder, contract);
 
-    RunResult result = worker.runOnce(100, Duration.ofMinutes(5));
+    RunResult result = builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(result.reconcilerCalls()).isEqualTo(1);
     assertThat(result.reconciled()).isEqualTo(1);
@@ -64,139 +64,139 @@ class ReconcilerTest {
                     + work
                     + "'"))
         .isEqualTo("no. 7");
-    assertThat(isAskedAbout(work)).isFalse();
+    assertThat(isReconciliationScheduled(work)).isFalse();
   }
 
   @Test
-  void appliedWithoutAResult_endsAsSucceeded() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = inDoubt(worker, definition);
+  void appliedWithoutAResult_succeeds() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = ambiguousJob(builder, contract);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void notApplied_isTriedAgain() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    UUID work = inDoubt(worker, definition);
+  void notApplied_isRetried() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    UUID work = ambiguousJob(builder, contract);
 
-    RunResult result = worker.runOnce(100, Duration.ofMinutes(5));
+    RunResult result = builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(result.reconciled()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("ready");
     assertThat(store.permits(work)).isEqualTo("no_effect");
     assertThat(store.isDispatched(work)).isTrue();
-    assertThat(isAskedAbout(work)).isFalse();
+    assertThat(isReconciliationScheduled(work)).isFalse();
   }
 
   @Test
   void notAppliedWithoutAttemptsLeft_fails() {
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         Store.definition(
             ProviderSafety.RECONCILE_BEFORE_RETRY,
             RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    UUID work = inDoubt(worker, definition);
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    UUID work = ambiguousJob(builder, contract);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("failed");
   }
 
   @Test
-  void requestedCancellation_isCarriedOutWhenNothingHappened() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.notApplied());
-    UUID work = inDoubt(worker, definition);
+  void notApplied_completesAPendingCancellation() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    UUID work = ambiguousJob(builder, contract);
     assertDone(store.cancellation().cancel(Store.SCOPE, work));
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("canceled");
   }
 
   @Test
-  void undecided_changesNothingAndIsAskedAgainLater() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.unknown());
-    UUID work = inDoubt(worker, definition);
+  void unknown_isReconciledAgainLater() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.unknown());
+    UUID work = ambiguousJob(builder, contract);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)))
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
-    assertThat(asked(work)).isEqualTo("1");
+    assertThat(reconcileCount(work)).isEqualTo("1");
 
     makeDue(work);
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isEqualTo(1);
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isEqualTo(1);
   }
 
   @Test
   void failingReconciler_changesNothing() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker =
-        runtime(
-            definition,
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder =
+        newWorker(
+            contract,
             (work, token) -> {
               throw new AssertionError("of the application");
             });
-    UUID work = inDoubt(worker, definition);
+    UUID work = ambiguousJob(builder, contract);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)))
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
   }
 
   @Test
-  void reconciler_isToldTheActivityOfAllAttemptsAndThePayload() {
-    WorkContract<String, String> definition = reconciled();
+  void reconciler_receivesProviderKeyAttemptAndPayload() {
+    WorkContract<String, String> contract = reconciled();
     List<String> sent = new CopyOnWriteArrayList<>();
-    List<String> askedAbout = new CopyOnWriteArrayList<>();
-    Worker.Builder worker =
+    List<String> reconciled = new CopyOnWriteArrayList<>();
+    Worker.Builder builder =
         store
             .builder()
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     work -> {
                       sent.add(work.providerKey() + " " + work.attempt() + " " + work.payload());
                       return WorkExit.ambiguous("lost");
                     },
                     (work, token) -> {
-                      askedAbout.add(
+                      reconciled.add(
                           work.providerKey() + " " + work.attempt() + " " + work.payload());
                       return Evidence.unknown();
                     }));
-    inDoubt(worker, definition);
+    ambiguousJob(builder, contract);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
-    assertThat(askedAbout).isEqualTo(sent).hasSize(1);
+    assertThat(reconciled).isEqualTo(sent).hasSize(1);
   }
 
   @Test
-  void answer_isDroppedWhenSomebodyElseDecidedMeanwhile() {
-    WorkContract<String, String> definition = reconciled();
+  void evidence_isDiscardedAfterAConcurrentResolution() {
+    WorkContract<String, String> contract = reconciled();
     UUID[] work = new UUID[1];
-    Worker.Builder worker =
-        runtime(
-            definition,
-            (asked, token) -> {
+    Worker.Builder builder =
+        newWorker(
+            contract,
+            (job, token) -> {
               assertDone(
                   store
                       .operator()
                       .resolve(about(Store.SCOPE, work[0]), Evidence.applied(null), TICKET));
               return Evidence.notApplied();
             });
-    work[0] = inDoubt(worker, definition);
+    work[0] = ambiguousJob(builder, contract);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)))
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)))
         .returns(1, RunResult::reconcilerCalls)
         .returns(0, RunResult::reconciled);
 
@@ -205,55 +205,55 @@ class ReconcilerTest {
   }
 
   @Test
-  void twoWorkers_askOnce() throws InterruptedException {
-    WorkContract<String, String> definition = reconciled();
-    CountDownLatch asking = new CountDownLatch(1);
-    CountDownLatch mayAnswer = new CountDownLatch(1);
+  void twoWorkers_reconcileOnce() throws InterruptedException {
+    WorkContract<String, String> contract = reconciled();
+    CountDownLatch reconciling = new CountDownLatch(1);
+    CountDownLatch mayReturn = new CountDownLatch(1);
     Worker.Builder first =
-        runtime(
-            definition,
+        newWorker(
+            contract,
             (work, token) -> {
-              asking.countDown();
-              mayAnswer.await();
+              reconciling.countDown();
+              mayReturn.await();
               return Evidence.applied(null);
             });
-    Worker.Builder second = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = inDoubt(first, definition);
+    Worker.Builder second = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = ambiguousJob(first, contract);
 
-    Thread asker = new Thread(() -> first.runOnce(100, Duration.ofMinutes(5)));
-    asker.start();
-    assertThat(asking.await(300, TimeUnit.SECONDS)).isTrue();
+    Thread firstRun = new Thread(() -> first.runOnce(100, Duration.ofMinutes(5)));
+    firstRun.start();
+    assertThat(reconciling.await(300, TimeUnit.SECONDS)).isTrue();
     assertThat(second.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-    mayAnswer.countDown();
-    asker.join();
+    mayReturn.countDown();
+    firstRun.join();
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   void leaseThatWasLost_isReconciledToo() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
+    UUID work = store.enqueue(contract);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     makeDue(work);
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void workOfAnOlderEpoch_waitsForItsRelease() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = inDoubt(worker, definition);
+  void jobOfAnOlderEpoch_waitsForItsRelease() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = ambiguousJob(builder, contract);
     store.change("dispatch", work, "epoch_no = 0");
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
   }
@@ -262,67 +262,67 @@ class ReconcilerTest {
   @EnumSource(
       value = ProviderSafety.class,
       names = {"IDEMPOTENT", "PROVIDER_KEYED"})
-  void ambiguousEndOfRetriedWork_isReconciledToo(ProviderSafety safety) {
-    WorkContract<String, String> definition =
+  void ambiguousLastAttempt_isReconciled(ProviderSafety safety) {
+    WorkContract<String, String> contract =
         Store.definition(
             safety, RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied("found"));
-    UUID work = store.enqueue(definition);
-    worker.runOnce(100, Duration.ofMinutes(5));
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
+    UUID work = store.enqueue(contract);
+    builder.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
     makeDue(work);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void manualResolution_isNeverAskedAbout() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
-    Worker.Builder worker = store.worker(definition, LOSING);
-    UUID work = store.enqueue(definition);
-    worker.runOnce(100, Duration.ofMinutes(5));
+  void manualResolution_isNeverReconciled() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+    Worker.Builder builder = store.worker(contract, RETURNS_AMBIGUOUS);
+    UUID work = store.enqueue(contract);
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
-    assertThat(isAskedAbout(work)).isFalse();
+    assertThat(isReconciliationScheduled(work)).isFalse();
     makeDue(work);
-    Worker.Builder asking = runtime(definition, (asked, token) -> Evidence.applied(null));
-    assertThat(asking.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    Worker.Builder reconciling = newWorker(contract, (job, token) -> Evidence.applied(null));
+    assertThat(reconciling.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
   }
 
   @Test
   void contractWithoutReconciler_isNotDiscovered() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = store.worker(definition, LOSING);
-    UUID work = store.enqueue(definition);
-    worker.runOnce(100, Duration.ofMinutes(5));
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = store.worker(contract, RETURNS_AMBIGUOUS);
+    UUID work = store.enqueue(contract);
+    builder.runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
 
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
-    assertThat(asked(work)).isEqualTo("0");
+    assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
+    assertThat(reconcileCount(work)).isEqualTo("0");
   }
 
   @Test
-  void cancelledPass_asksNobody() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    inDoubt(worker, definition);
+  void canceledRun_callsNoReconciler() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    ambiguousJob(builder, contract);
     CancellationSource cancelled = new CancellationSource();
     cancelled.cancel();
 
-    RunResult result = worker.runOnce(100, Duration.ofMinutes(5), cancelled.token());
+    RunResult result = builder.runOnce(100, Duration.ofMinutes(5), cancelled.token());
 
     assertThat(result.reconcilerCalls()).isZero();
   }
 
   @Test
-  void history_namesWhoDecided() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = inDoubt(worker, definition);
+  void history_recordsTheActor() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = ambiguousJob(builder, contract);
 
-    worker.runOnce(100, Duration.ofMinutes(5));
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(store.history(work)).endsWith("reconcile:succeeded");
     assertThat(
@@ -334,11 +334,11 @@ class ReconcilerTest {
   }
 
   @Test
-  void first_isAskedWhenTheLostLeaseHadTimeToBeNoticed() {
-    WorkContract<String, String> definition = reconciled();
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = store.enqueue(definition);
-    worker.runOnce(100, Duration.ofMinutes(5));
+  void firstReconciliation_isDelayed() {
+    WorkContract<String, String> contract = reconciled();
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = store.enqueue(contract);
+    builder.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(
             store.database.queryValue(
@@ -350,19 +350,19 @@ class ReconcilerTest {
   }
 
   @Test
-  void workerHost_asksByItself() {
-    WorkContract<String, String> definition =
+  void backgroundWorker_reconcilesAutomatically() {
+    WorkContract<String, String> contract =
         Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(1));
-    Worker.Builder worker = runtime(definition, (work, token) -> Evidence.applied(null));
-    UUID work = store.enqueue(definition);
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
+    UUID work = store.enqueue(contract);
 
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       Waits.until(
           store.database,
           "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'");
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
     assertThat(store.history(work)).contains("reconcile:succeeded");
   }
@@ -371,15 +371,15 @@ class ReconcilerTest {
     return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
-  private static Worker.Builder runtime(
-      WorkContract<String, String> definition, WorkReconciler<String, String> reconciler) {
-    return store.builder().register(Body.executor(definition, LOSING, reconciler));
+  private static Worker.Builder newWorker(
+      WorkContract<String, String> contract, WorkReconciler<String, String> reconciler) {
+    return store.builder().register(Body.executor(contract, RETURNS_AMBIGUOUS, reconciler));
   }
 
-  /** Accepts a Work, runs it and makes it due to be asked about. */
-  private static UUID inDoubt(Worker.Builder worker, WorkContract<String, String> definition) {
-    UUID work = store.enqueue(definition);
-    worker.runOnce(100, Duration.ofMinutes(5));
+  /** Creates an ambiguous job that is due for reconciliation. */
+  private static UUID ambiguousJob(Worker.Builder builder, WorkContract<String, String> contract) {
+    UUID work = store.enqueue(contract);
+    builder.runOnce(100, Duration.ofMinutes(5));
     assertThat(store.state(work)).isEqualTo(AMBIGUOUS);
     makeDue(work);
     return work;
@@ -389,7 +389,7 @@ class ReconcilerTest {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 
-  private static boolean isAskedAbout(UUID work) {
+  private static boolean isReconciliationScheduled(UUID work) {
     return store
         .database
         .queryValue(
@@ -397,7 +397,7 @@ class ReconcilerTest {
         .equals("1");
   }
 
-  private static String asked(UUID work) {
+  private static String reconcileCount(UUID work) {
     return store.dispatch(work, "reconcile_count");
   }
 }

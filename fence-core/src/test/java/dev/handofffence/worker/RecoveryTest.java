@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What another worker makes of Work whose worker was lost after its permit. */
+/** Recovery of jobs whose worker crashed after its permit was committed. */
 @Timeout(300)
 class RecoveryTest {
 
@@ -36,10 +36,10 @@ class RecoveryTest {
 
   @ParameterizedTest
   @CsvSource({"IDEMPOTENT", "PROVIDER_KEYED"})
-  void workThatMayBeRepeated_isSentAgainWithTheSameKey(ProviderSafety safety) {
-    WorkContract<String, String> definition = Store.definition(safety);
-    Worker.Builder worker = runtime(definition);
-    UUID work = lost(definition);
+  void jobThatMayBeRepeated_isSentAgainWithTheSameKey(ProviderSafety safety) {
+    WorkContract<String, String> contract = Store.definition(safety);
+    Worker.Builder worker = newWorker(contract);
+    UUID work = lost(contract);
 
     WorkerFixture.until(() -> worker.runOnce(8, Duration.ofMinutes(5)).succeeded() == 1);
 
@@ -52,27 +52,27 @@ class RecoveryTest {
     "RECONCILE_BEFORE_RETRY, suspended/reconciliation_required",
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
-  void otherWork_waitsForADecision(ProviderSafety safety, String state) {
-    WorkContract<String, String> definition = Store.definition(safety);
-    UUID work = lost(definition);
+  void unrepeatableJob_isSuspended(ProviderSafety safety, String state) {
+    WorkContract<String, String> contract = Store.definition(safety);
+    UUID work = lost(contract);
 
-    assertThat(runtime(definition).runOnce(8, Duration.ofMinutes(5)).suspended()).isEqualTo(1);
+    assertThat(newWorker(contract).runOnce(8, Duration.ofMinutes(5)).suspended()).isEqualTo(1);
 
     assertThat(store.state(work)).isEqualTo(state);
     assertThat(store.permits(work)).isEqualTo("unresolved");
     assertThat(sent).isEmpty();
   }
 
-  private static UUID lost(WorkContract<String, String> definition) {
-    UUID work = store.enqueue(definition);
+  private static UUID lost(WorkContract<String, String> contract) {
+    UUID work = store.enqueue(contract);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);
     return work;
   }
 
-  private Worker.Builder runtime(WorkContract<String, String> definition) {
+  private Worker.Builder newWorker(WorkContract<String, String> contract) {
     return store.worker(
-        definition,
+        contract,
         work -> {
           sent.add(work.providerKey());
           return WorkExit.succeeded("sent");

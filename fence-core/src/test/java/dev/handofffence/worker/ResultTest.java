@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** After the send nothing is thrown: a result that is missing or too large says that too. */
+/** A missing or oversized result makes the outcome ambiguous. */
 class ResultTest {
 
   private static Store store;
@@ -34,51 +34,47 @@ class ResultTest {
 
   @Test
   void contractWithoutAResult_succeedsWithNone() {
-    WorkContract<String, Void> definition = definition("none", PayloadCodecs.none());
+    WorkContract<String, Void> contract = contract("none", PayloadCodecs.none());
 
-    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
-        .isEqualTo("succeeded");
-    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
-        .isEqualTo("succeeded");
+    assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
+    assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
   }
 
   @Test
   void resultOfTypeVoid_isNone() {
-    WorkContract<String, Void> definition = definition("void", PayloadCodecs.json(Void.class));
+    WorkContract<String, Void> contract = contract("void", PayloadCodecs.json(Void.class));
 
-    assertThat(store.state(run(definition, work -> WorkExit.succeeded(null))))
-        .isEqualTo("succeeded");
+    assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
   }
 
   @Test
-  void promisedResultThatIsMissing_isAnUnknownOutcome() {
-    UUID work = run(definition("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
+  void missingResult_isAmbiguous() {
+    UUID work = run(contract("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.history(work)).endsWith("suspended:result_missing");
   }
 
-  /** 250 MB of one once cost the thread that records reports its life. */
   @Test
-  void resultThatIsTooLarge_isAnUnknownOutcome() {
+  void oversizedResult_isAmbiguous() {
     UUID work =
         run(
-            definition("large", PayloadCodecs.text()),
+            contract("large", PayloadCodecs.text()),
             given -> WorkExit.succeeded("x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1)));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.history(work)).endsWith("suspended:result_too_large");
   }
 
-  private static <R> WorkContract<String, R> definition(String name, PayloadCodec<R> result) {
+  private static <R> WorkContract<String, R> contract(String name, PayloadCodec<R> result) {
     return WorkContract.of(
         "results." + name, PayloadCodecs.text(), result, ProviderSafety.MANUAL_RESOLUTION);
   }
 
-  private static <R> UUID run(WorkContract<String, R> definition, Body<String, R> executor) {
-    Worker.Builder worker = store.builder().register(Body.executor(definition, executor));
+  private static <R> UUID run(WorkContract<String, R> contract, Body<String, R> executor) {
+    Worker.Builder worker = store.builder().register(Body.executor(contract, executor));
     String key = UUID.randomUUID().toString();
-    UUID work = store.enqueue(new Request(Store.SCOPE, definition.request(key, "a note")));
+    UUID work = store.enqueue(new Request(Store.SCOPE, contract.request(key, "a note")));
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }

@@ -21,15 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * While a new version of a contract is rolled out, workers that know it and workers that do not run
- * side by side on one store. The new one upgrades the payloads of the old one.
+ * Old and new workers share a store during a rolling deployment. New workers upgrade old payloads.
  */
 @Timeout(300)
 class RollingDeploymentTest {
 
   private static Store store;
 
-  /** Which worker ran each Work last, and with which payload. */
+  /** The worker and payload of each job's latest attempt. */
   private final Map<UUID, String> ran = new ConcurrentHashMap<>();
 
   private WorkContract<String, String> first;
@@ -56,7 +55,7 @@ class RollingDeploymentTest {
   }
 
   @Test
-  void oldWorker_isNotEvenShownWorkOfTheNewVersion() {
+  void oldWorker_doesNotClaimTheNewVersion() {
     UUID work = store.enqueue(second);
 
     RunResult result = oldWorker.runOnce(8, Duration.ofMinutes(5));
@@ -85,7 +84,7 @@ class RollingDeploymentTest {
   }
 
   @Test
-  void bothWorkers_sideBySide_leaveNothing() {
+  void oldAndNewWorkers_finishAllJobs() {
     try (Worker old = oldWorker.start();
         Worker replacement = newWorker.start()) {
       for (int i = 0; i < 20; i++) {
@@ -101,9 +100,8 @@ class RollingDeploymentTest {
     }
   }
 
-  /** What the old worker began and could not finish before it went. */
   @Test
-  void workThatTheOldWorkerBegan_isFinishedByTheNewOne() {
+  void jobThatTheOldWorkerBegan_isFinishedByTheNewOne() {
     Worker.Builder failing =
         store
             .builder()

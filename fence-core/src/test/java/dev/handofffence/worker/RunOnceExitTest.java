@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Every exit under every provider safety (protocol section 9), from acceptance to the end. */
+/** The resulting job state for each combination of exit and provider safety. */
 class RunOnceExitTest {
 
   private static Store store;
@@ -35,17 +35,17 @@ class RunOnceExitTest {
   }
 
   @Test
-  void work_succeedsWithItsResultAndHistory() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.PROVIDER_KEYED);
+  void job_succeedsWithItsResultAndHistory() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
     List<WorkContext<String, String>> seen = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             work -> {
               seen.add(work);
               return WorkExit.succeeded("sent");
             });
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
 
     RunResult result = worker.runOnce(32, Duration.ofMinutes(5));
 
@@ -89,11 +89,11 @@ class RunOnceExitTest {
     "RECONCILE_BEFORE_RETRY, THROW, suspended/reconciliation_required, unresolved, unresolved:executor_exception suspended:executor_exception",
     "MANUAL_RESOLUTION, THROW, suspended/manual_resolution, unresolved, unresolved:executor_exception suspended:executor_exception",
   })
-  void exit_leadsWhereTheSafetySays(
+  void exitAndProviderSafety_determineTheState(
       ProviderSafety safety, String exit, String state, String permit, String event) {
-    WorkContract<String, String> definition = Store.definition(safety);
-    Worker.Builder worker = store.worker(definition, executor(exit));
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = Store.definition(safety);
+    Worker.Builder worker = store.worker(contract, executor(exit));
+    UUID work = store.enqueue(contract);
 
     worker.runOnce(1, Duration.ofMinutes(5));
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The fence that an executor is given works while the pump runs it, and at no other time. */
+/** A fence is valid only while its executor is running. */
 class RunOnceFenceTest {
 
   private static Store store;
@@ -43,7 +43,7 @@ class RunOnceFenceTest {
   }
 
   @Test
-  void fence_preparesInsideTheExecutorAlone() throws SQLException {
+  void fence_isValidOnlyInsideTheExecutor() throws SQLException {
     application.authorize("sent");
     UUID work =
         run(
@@ -79,16 +79,16 @@ class RunOnceFenceTest {
   }
 
   private UUID run(Use use, String note) {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             work -> {
               fences.add(work.fence());
               use.of(work.fence(), work.id());
               return WorkExit.succeeded(note);
             });
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The bounds of a pass, and what runs together in it. */
+/** Limits, ordering and concurrency of {@code runOnce}. */
 @Timeout(300)
 class RunOnceTest {
 
@@ -53,22 +53,22 @@ class RunOnceTest {
   }
 
   @Test
-  void pass_endsAtItsItems() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(definition, SENDS);
-    accept(definition, 25);
+  void run_stopsAtMaxJobs() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = store.worker(contract, SENDS);
+    enqueue(contract, 25);
 
     assertThat(worker.runOnce(10, Duration.ofMinutes(5)).succeeded()).isEqualTo(10);
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).succeeded()).isEqualTo(15);
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).claimed()).isZero();
   }
 
-  /** It was handed back, for instance. The pass begins where the one before it ended. */
+  /** A released job, for example, is behind the previous run's cursor. */
   @Test
-  void workThatWasDueBeforeTheLastPass_isFound() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(definition, SENDS);
-    WorkRows rows = WorkRows.of(store.database, definition).in(Store.SCOPE);
+  void jobThatWasDueBeforeTheLastRun_isFound() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = store.worker(contract, SENDS);
+    WorkRows rows = WorkRows.of(store.database, contract).in(Store.SCOPE);
     rows.write();
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
 
@@ -78,12 +78,12 @@ class RunOnceTest {
   }
 
   @Test
-  void pass_runsManyScopesTogether() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void run_runsManyScopesTogether() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Set<String> seen = ConcurrentHashMap.newKeySet();
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             work -> {
               seen.add(work.scope());
               return work.attempt() == 1
@@ -91,8 +91,8 @@ class RunOnceTest {
                   : WorkExit.succeeded("sent");
             });
     List<String> scopes = IntStream.range(0, 12).mapToObj(n -> "many-" + n).toList();
-    scopes.forEach(s -> store.enqueue(s, definition, UnaryOperator.identity()));
-    scopes.forEach(s -> store.enqueue(s, definition, UnaryOperator.identity()));
+    scopes.forEach(s -> store.enqueue(s, contract, UnaryOperator.identity()));
+    scopes.forEach(s -> store.enqueue(s, contract, UnaryOperator.identity()));
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
@@ -110,7 +110,7 @@ class RunOnceTest {
 
   @Test
   void higherPriority_goesFirst() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     List<UUID> order = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store
@@ -118,42 +118,41 @@ class RunOnceTest {
             .concurrency(1)
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     work -> {
                       order.add(work.id());
                       return WorkExit.succeeded("sent");
                     }));
-    UUID last = store.enqueue(Store.SCOPE, definition, r -> r.priority(0));
-    UUID middle = store.enqueue(Store.SCOPE, definition, r -> r.priority(5));
-    UUID first = store.enqueue(Store.SCOPE, definition, r -> r.priority(9));
+    UUID last = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
+    UUID middle = store.enqueue(Store.SCOPE, contract, r -> r.priority(5));
+    UUID first = store.enqueue(Store.SCOPE, contract, r -> r.priority(9));
 
     worker.runOnce(100, Duration.ofMinutes(5));
 
     assertThat(order).containsExactly(first, middle, last);
   }
 
-  /** A permit that waits in a queue would say that an effect may have happened. */
+  /** After a crash, a prefetched permit would suspend a job that never ran. */
   @Test
-  void permits_areNeverMoreThanFreePlaces() throws Exception {
-    WorkContract<String, String> definition =
-        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
+  void permits_areNeverMoreThanFreeSlots() throws Exception {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
     CountDownLatch running = new CountDownLatch(2);
-    CountDownLatch mayEnd = new CountDownLatch(1);
+    CountDownLatch mayFinish = new CountDownLatch(1);
     Worker.Builder worker =
         store
             .builder()
             .concurrency(2)
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     work -> {
                       running.countDown();
-                      mayEnd.await();
+                      mayFinish.await();
                       return WorkExit.succeeded("sent");
                     }));
-    accept(definition, 5);
+    enqueue(contract, 5);
 
-    CompletableFuture<RunResult> pass =
+    CompletableFuture<RunResult> run =
         Background.supply(() -> worker.runOnce(100, Duration.ofMinutes(5)));
     assertThat(running.await(300, TimeUnit.SECONDS)).isTrue();
 
@@ -162,32 +161,32 @@ class RunOnceTest {
             store.database.queryValue(
                 "SELECT count(*) FROM durable.permit JOIN durable.dispatch USING (scope_key, work_id)"
                     + " JOIN durable.contract USING (contract_key) WHERE name = '%s'"
-                        .formatted(definition.name())))
+                        .formatted(contract.name())))
         .isEqualTo("2");
-    mayEnd.countDown();
-    assertThat(pass.get().succeeded()).isEqualTo(5);
+    mayFinish.countDown();
+    assertThat(run.get().succeeded()).isEqualTo(5);
   }
 
-  /** The leftover of an executor that returned without ending its transaction. */
+  /** Simulates an executor that returns with its transaction still open. */
   @Test
-  void workThatStaysLocked_doesNotHoldUpTheOthers() throws Exception {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void jobThatStaysLocked_doesNotBlockTheOthers() throws Exception {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     List<CallerSession> leftOpen = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             work -> {
               if (leftOpen.isEmpty()) {
                 leftOpen.add(lock(work.id()));
               }
               return WorkExit.succeeded("sent");
             });
-    accept(definition, 1);
+    enqueue(contract, 1);
 
     CompletableFuture<RunResult> stuck =
         Background.supply(() -> worker.runOnce(1, Duration.ofMinutes(5)));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> !leftOpen.isEmpty());
-    accept(definition, 6);
+    enqueue(contract, 6);
     assertThat(worker.runOnce(6, Duration.ofMinutes(5)).succeeded()).isEqualTo(6);
 
     assertThat(stuck).isNotDone();
@@ -197,14 +196,14 @@ class RunOnceTest {
 
   @Test
   void executorThatFailsToStartAnAttempt_isRetriedWithoutEffect() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         onExecutor(
-            definition,
+            contract,
             task -> {
               throw new IllegalStateException("shut down");
             });
-    UUID work = accept(definition, 1).get(0);
+    UUID work = enqueue(contract, 1).get(0);
 
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
@@ -213,19 +212,19 @@ class RunOnceTest {
   }
 
   @Test
-  void errorOfTheExecutor_costsNoAttempt() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void threadPoolError_consumesNoAttempt() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         onExecutor(
-            definition,
+            contract,
             task -> {
               throw new OutOfMemoryError("unable to create native thread");
             });
-    List<UUID> works = accept(definition, 3);
+    List<UUID> jobs = enqueue(contract, 3);
 
     assertThat(worker.runOnce(3, Duration.ofMinutes(5)).retried()).isEqualTo(3);
 
-    assertThat(works)
+    assertThat(jobs)
         .allSatisfy(
             work -> {
               assertThat(store.history(work)).endsWith("no_effect:executor_rejected");
@@ -234,16 +233,16 @@ class RunOnceTest {
   }
 
   @Test
-  void executorThatRunsAnAttemptAndThrows_isNotReportedTwice() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void threadPoolThatRunsThenThrows_recordsOneOutcome() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         onExecutor(
-            definition,
+            contract,
             task -> {
               task.run();
               throw new IllegalStateException("afterwards");
             });
-    UUID work = accept(definition, 1).get(0);
+    UUID work = enqueue(contract, 1).get(0);
 
     assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isEqualTo(1);
 
@@ -251,13 +250,13 @@ class RunOnceTest {
   }
 
   private static Worker.Builder onExecutor(
-      WorkContract<String, String> definition, Executor executor) {
-    return store.builder().threadPool(executor).register(Body.executor(definition, SENDS));
+      WorkContract<String, String> contract, Executor executor) {
+    return store.builder().threadPool(executor).register(Body.executor(contract, SENDS));
   }
 
   @Test
-  void executorThatIsRejectedByItsHost_isRetriedWithoutEffect() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void rejectedExecution_isRetriedWithoutEffect() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store
             .builder()
@@ -265,8 +264,8 @@ class RunOnceTest {
                 task -> {
                   throw new RejectedExecutionException();
                 })
-            .register(Body.executor(definition, SENDS));
-    UUID work = accept(definition, 1).get(0);
+            .register(Body.executor(contract, SENDS));
+    UUID work = enqueue(contract, 1).get(0);
 
     RunResult result = worker.runOnce(1, Duration.ofMinutes(5));
 
@@ -277,10 +276,10 @@ class RunOnceTest {
   }
 
   @Test
-  void workOfAnotherEpoch_isLeftForItsRelease() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-    Worker.Builder worker = store.worker(definition, SENDS);
-    UUID work = accept(definition, 1).get(0);
+  void jobOfAnotherEpoch_isLeftForItsRelease() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    Worker.Builder worker = store.worker(contract, SENDS);
+    UUID work = enqueue(contract, 1).get(0);
     store.change("dispatch", work, "epoch_no = 0");
 
     assertThat(worker.runOnce(8, Duration.ofMinutes(5)).claimed()).isZero();
@@ -288,13 +287,13 @@ class RunOnceTest {
   }
 
   @Test
-  void workWithoutAttemptsLeft_fails() {
-    WorkContract<String, String> definition =
+  void jobWithoutAttemptsLeft_fails() {
+    WorkContract<String, String> contract =
         Store.definition(ProviderSafety.IDEMPOTENT, RetryPolicy.maxAttempts(1))
             .timeout(Duration.ofHours(1))
             .leaseDuration(Duration.ofSeconds(30));
-    Worker.Builder worker = store.worker(definition, work -> WorkExit.retryBeforeEffect("refused"));
-    UUID work = accept(definition, 1).get(0);
+    Worker.Builder worker = store.worker(contract, work -> WorkExit.retryBeforeEffect("refused"));
+    UUID work = enqueue(contract, 1).get(0);
 
     assertThat(worker.runOnce(8, Duration.ofMinutes(5)).finished()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("failed");
@@ -302,15 +301,15 @@ class RunOnceTest {
   }
 
   @Test
-  void builder_refusesWhatIsThereTwiceOrOutOfRange() {
-    WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
+  void builder_rejectsDuplicateAndInvalidSettings() {
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
 
     assertThatThrownBy(
             () ->
                 store
                     .builder()
-                    .register(Body.executor(definition, SENDS))
-                    .register(Body.executor(definition, SENDS)))
+                    .register(Body.executor(contract, SENDS))
+                    .register(Body.executor(contract, SENDS)))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("has two executors");
     assertThatThrownBy(() -> store.builder().concurrency(0))
@@ -322,8 +321,8 @@ class RunOnceTest {
         .hasMessageContaining("PostgreSQL JDBC URL");
   }
 
-  private static List<UUID> accept(WorkContract<String, String> definition, int works) {
-    return IntStream.range(0, works).mapToObj(n -> store.enqueue(definition)).toList();
+  private static List<UUID> enqueue(WorkContract<String, String> contract, int jobs) {
+    return IntStream.range(0, jobs).mapToObj(n -> store.enqueue(contract)).toList();
   }
 
   private static CallerSession lock(UUID work) throws SQLException {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An executor is told when it should stop, and kept alive as long as it need not. */
+/** Lease renewal and the events that cancel an executor's token. */
 @Timeout(300)
 class RunOnceTokenTest {
 
@@ -40,8 +40,8 @@ class RunOnceTokenTest {
   private static Store store;
 
   private final CountDownLatch running = new CountDownLatch(1);
-  private final CountDownLatch mayEnd = new CountDownLatch(1);
-  private final WorkContract<String, String> definition =
+  private final CountDownLatch mayFinish = new CountDownLatch(1);
+  private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SOON)
           .timeout(Duration.ofMinutes(10))
           .leaseDuration(SHORT);
@@ -64,17 +64,17 @@ class RunOnceTokenTest {
   }
 
   @BeforeEach
-  void accept() {
-    worker = store.worker(definition, executors);
-    work = store.enqueue(definition);
+  void enqueue() {
+    worker = store.worker(contract, executors);
+    work = store.enqueue(contract);
   }
 
   @Test
   void lease_isRenewedForAsLongAsTheExecutorRuns() throws Exception {
-    CompletableFuture<RunResult> pass = start(CancellationToken.none());
+    CompletableFuture<RunResult> run = start(CancellationToken.none());
     String granted = leaseEnd();
 
-    // Well past the lease: it would have ended without renewals.
+    // Wait until renewals have added a full lease duration.
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
         .until(
@@ -83,28 +83,28 @@ class RunOnceTokenTest {
                     "SELECT lease_expires_at > '%s'::timestamptz + interval '6 s' FROM durable.dispatch WHERE work_id = '%s'"
                         .formatted(granted, work)),
             "t"::equals);
-    mayEnd.countDown();
+    mayFinish.countDown();
 
-    assertThat(pass.get().succeeded()).isEqualTo(1);
+    assertThat(run.get().succeeded()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void token_firesWhenTheLeaseIsLost() throws Exception {
-    CompletableFuture<RunResult> pass = start(CancellationToken.none());
+  void token_isCanceledWhenTheLeaseIsLost() throws Exception {
+    CompletableFuture<RunResult> run = start(CancellationToken.none());
 
     store.expireLease(work);
 
-    assertThat(pass.get().retried()).isEqualTo(1);
+    assertThat(run.get().retried()).isEqualTo(1);
     assertThat(store.history(work)).endsWith("no_effect:stopped");
   }
 
   @Test
-  void token_firesAtTheEndOfTheLease_whileTheTripOfTheRenewalHangs() throws Exception {
+  void token_isCanceledAtLeaseExpiryWhileTheRenewalHangs() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
       GatedConnections gated = through(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
-      CompletableFuture<RunResult> pass = start(CancellationToken.none());
+      CompletableFuture<RunResult> run = start(CancellationToken.none());
       gated.hold();
 
       renewal.awaitReached();
@@ -113,83 +113,82 @@ class RunOnceTokenTest {
           .atMost(Duration.ofMinutes(5))
           .until(() -> store.history(work), h -> h.endsWith("no_effect:stopped"));
       gated.open();
-      assertThat(pass.get().retried()).isEqualTo(1);
+      assertThat(run.get().retried()).isEqualTo(1);
     }
   }
 
-  /** A connection whose server is silent once cost the lease of a healthy attempt. */
   @Test
   void renewalThatHangs_isTriedOnANewConnection() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
       through(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
-      CompletableFuture<RunResult> pass = start(CancellationToken.none());
+      CompletableFuture<RunResult> run = start(CancellationToken.none());
       String granted = leaseEnd();
 
       renewal.awaitReached();
 
       Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> !leaseEnd().equals(granted));
-      mayEnd.countDown();
-      assertThat(pass.get().succeeded()).isEqualTo(1);
+      mayFinish.countDown();
+      assertThat(run.get().succeeded()).isEqualTo(1);
     }
   }
 
-  /** Gates what the thread that renews leases opens. */
+  /** Gates the connections that the lease renewal thread opens. */
   private GatedConnections through(WireProxy proxy) {
     GatedConnections gated =
         new GatedConnections(
             store.database.through(proxy, DurableDatabase.RUNTIME), "handoff-fence-leases"::equals);
-    worker = store.builder(gated).register(Body.executor(definition, executors));
+    worker = store.builder(gated).register(Body.executor(contract, executors));
     return gated;
   }
 
-  /** Nothing of the old epoch may be recorded any more, so no attempt should go on in it. */
+  /** An outcome from the old epoch can no longer be recorded. */
   @Test
-  void token_firesWhenTheEpochWasRotated() throws Exception {
+  void token_isCanceledWhenTheEpochWasRotated() throws Exception {
     try (Store rotated = new Store()) {
-      worker = rotated.worker(definition, executors);
-      rotated.enqueue(definition);
-      CompletableFuture<RunResult> pass = start(CancellationToken.none());
+      worker = rotated.worker(contract, executors);
+      rotated.enqueue(contract);
+      CompletableFuture<RunResult> run = start(CancellationToken.none());
 
       rotated.rotateEpoch();
 
-      assertThat(pass.get().stoppedBy()).contains(Problem.EPOCH_MISMATCH);
+      assertThat(run.get().stoppedBy()).contains(Problem.EPOCH_MISMATCH);
     }
   }
 
   @Test
-  void token_firesWhenCancellationWasRequested() throws Exception {
-    CompletableFuture<RunResult> pass = start(CancellationToken.none());
+  void token_isCanceledWhenCancellationWasRequested() throws Exception {
+    CompletableFuture<RunResult> run = start(CancellationToken.none());
 
     store.requestCancellation(work);
 
-    assertThat(pass.get().finished()).isEqualTo(1);
+    assertThat(run.get().finished()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("canceled");
   }
 
   @Test
-  void token_firesWhenThePassIsCancelled() throws Exception {
+  void token_isCanceledWhenTheRunIsCanceled() throws Exception {
     CancellationSource shutdown = new CancellationSource();
-    CompletableFuture<RunResult> pass = start(shutdown.token());
+    CompletableFuture<RunResult> run = start(shutdown.token());
 
     shutdown.cancel();
 
-    assertThat(pass.get().retried()).isEqualTo(1);
+    assertThat(run.get().retried()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("ready");
   }
 
   @Test
-  void token_firesAtTheDeadline() throws Exception {
-    CompletableFuture<RunResult> pass = start(CancellationToken.none());
+  void token_isCanceledAtTheDeadline() throws Exception {
+    CompletableFuture<RunResult> run = start(CancellationToken.none());
 
     store.passDeadline(work);
 
-    assertThat(pass.get().finished()).isEqualTo(1);
+    assertThat(run.get().finished()).isEqualTo(1);
     assertThat(store.state(work)).isEqualTo("failed");
   }
 
   @Test
-  void cancelledPass_claimsNothing() {
+  void canceledRun_claimsNothing() {
     CancellationSource shutdown = new CancellationSource();
     shutdown.cancel();
 
@@ -198,10 +197,10 @@ class RunOnceTokenTest {
   }
 
   private CompletableFuture<RunResult> start(CancellationToken token) throws InterruptedException {
-    CompletableFuture<RunResult> pass =
+    CompletableFuture<RunResult> run =
         Background.supply(() -> worker.runOnce(1, Duration.ofMinutes(5), token));
     assertThat(running.await(300, TimeUnit.SECONDS)).isTrue();
-    return pass;
+    return run;
   }
 
   private String leaseEnd() {
@@ -210,7 +209,7 @@ class RunOnceTokenTest {
   }
 
   private WorkExit<String> awaitEnd(CancellationToken cancellation) throws InterruptedException {
-    while (!mayEnd.await(10, TimeUnit.MILLISECONDS)) {
+    while (!mayFinish.await(10, TimeUnit.MILLISECONDS)) {
       if (cancellation.isCancelled()) {
         return WorkExit.retryBeforeEffect("stopped");
       }

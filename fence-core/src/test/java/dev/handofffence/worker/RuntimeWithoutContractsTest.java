@@ -8,7 +8,6 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Applications that only accept Work have a queue; a worker without executors is a mistake. */
 class RuntimeWithoutContractsTest {
 
   private final Store store = new Store();

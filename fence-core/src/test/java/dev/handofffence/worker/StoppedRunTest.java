@@ -32,12 +32,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A store that may not be used, or cannot be reached, is a value of the result. */
+/** {@code runOnce} reports an unreachable or incompatible store in its result. */
 @Timeout(300)
 class StoppedRunTest {
 
   private final AtomicInteger sent = new AtomicInteger();
-  private final WorkContract<String, String> definition =
+  private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED);
   private final Body<String, String> sends =
       work -> {
@@ -50,7 +50,7 @@ class StoppedRunTest {
   @BeforeEach
   void open() {
     store = new Store();
-    work = store.enqueue(definition);
+    work = store.enqueue(contract);
   }
 
   @AfterEach
@@ -118,25 +118,24 @@ class StoppedRunTest {
   }
 
   @Test
-  void missingSchema_isNamed() {
+  void missingSchema_isReported() {
     store.database.execute("DROP SCHEMA durable CASCADE");
 
-    RunResult result = runtime(store.builder()).runOnce(8, Duration.ofMinutes(5));
+    RunResult result = newWorker(store.builder()).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(Problem.SCHEMA_MISSING);
   }
 
   @Test
-  void missingGrant_isNamed() {
+  void missingGrant_isReported() {
     store.database.execute(
         "REVOKE UPDATE ON durable.dispatch FROM " + DurableDatabase.RUNTIME + " CASCADE");
 
     assertStopped(store.builder(), Problem.SCHEMA_INCONSISTENT);
   }
 
-  /** It once returned zeros and gave no reason. */
   @Test
-  void lockThatIsNotFree_isNamed() throws Exception {
+  void lockTimeout_isReported() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser())) {
       other.execute("LOCK TABLE durable.permit IN SHARE MODE");
 
@@ -147,10 +146,10 @@ class StoppedRunTest {
   }
 
   @Test
-  void epochRotatedDuringTheExecutor_dropsItsReportAndStops() {
+  void epochRotation_dropsTheOutcomeAndStopsTheRun() {
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             given -> {
               store.rotateEpoch();
               return WorkExit.succeeded("sent");
@@ -164,10 +163,10 @@ class StoppedRunTest {
   }
 
   @Test
-  void connectionsKilledDuringTheExecutor_costNothing() {
+  void terminatedConnections_loseNoOutcome() {
     Worker.Builder worker =
         store.worker(
-            definition,
+            contract,
             given -> {
               killSessions();
               return WorkExit.succeeded("sent");
@@ -180,9 +179,9 @@ class StoppedRunTest {
   }
 
   @Test
-  void passThatFails_keepsThePlacesOfWhatRuns() throws Exception {
+  void failedRun_keepsTheSlotsOfRunningAttempts() throws Exception {
     AtomicInteger together = new AtomicInteger();
-    AtomicInteger mostTogether = new AtomicInteger();
+    AtomicInteger maxTogether = new AtomicInteger();
     CountDownLatch killed = new CountDownLatch(1);
     CountDownLatch go = new CountDownLatch(1);
     Worker.Builder worker =
@@ -191,9 +190,9 @@ class StoppedRunTest {
             .concurrency(2)
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     given -> {
-                      mostTogether.accumulateAndGet(together.incrementAndGet(), Math::max);
+                      maxTogether.accumulateAndGet(together.incrementAndGet(), Math::max);
                       if (given.id().equals(work)) {
                         killSessions();
                         killed.countDown();
@@ -203,17 +202,17 @@ class StoppedRunTest {
                       together.decrementAndGet();
                       return WorkExit.succeeded("sent");
                     }));
-    accept(2);
+    enqueue(2);
     try (CapturedLog log = CapturedLog.start()) {
       Background<RunResult> first =
           Background.start(() -> worker.runOnce(9, Duration.ofMinutes(5)));
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
           .until(
-              () -> // the thread that takes has seen it first, or the one that reports
-              log.text().contains("A pass of the pump stops")
-                      || log.text().contains("Recording reports fails"));
-      accept(4);
+              () -> // either the claim thread or the outcome writer fails first
+              log.text().contains("runOnce stopped")
+                      || log.text().contains("Recording outcomes failed"));
+      enqueue(4);
 
       assertThat(worker.runOnce(9, Duration.ofMinutes(5)).succeeded()).isEqualTo(5);
 
@@ -221,19 +220,19 @@ class StoppedRunTest {
       assertThat(first.result().succeeded()).isEqualTo(2);
       assertThat(first.result().stoppedBy()).contains(Problem.STORE_UNAVAILABLE);
     }
-    assertThat(mostTogether).hasValue(2);
+    assertThat(maxTogether).hasValue(2);
   }
 
-  private List<UUID> accept(int works) {
-    return IntStream.range(0, works).mapToObj(n -> store.enqueue(definition)).toList();
+  private List<UUID> enqueue(int jobs) {
+    return IntStream.range(0, jobs).mapToObj(n -> store.enqueue(contract)).toList();
   }
 
   @Test
-  void poolWithAutocommitOff_worksAndGetsItsConnectionsBackAsTheyWere() throws Exception {
+  void poolWithAutocommitOff_hasItsSettingsRestored() throws Exception {
     try (HikariDataSource runtimes = pool(store.database.runtime());
         HikariDataSource dispatchers = pool(store.database.dispatcher())) {
       RunResult result =
-          runtime(store.builder(runtimes).dispatcher(dispatchers))
+          newWorker(store.builder(runtimes).dispatcher(dispatchers))
               .runOnce(8, Duration.ofMinutes(5));
 
       assertThat(result.succeeded()).isEqualTo(1);
@@ -254,7 +253,7 @@ class StoppedRunTest {
   }
 
   private void assertStopped(Worker.Builder builder, Problem problem) {
-    RunResult result = runtime(builder).runOnce(8, Duration.ofMinutes(5));
+    RunResult result = newWorker(builder).runOnce(8, Duration.ofMinutes(5));
 
     assertThat(result.stoppedBy()).contains(problem);
     assertThat(result.claimed()).isZero();
@@ -262,8 +261,8 @@ class StoppedRunTest {
     assertThat(store.state(work)).isEqualTo("ready");
   }
 
-  private Worker.Builder runtime(Worker.Builder builder) {
-    return builder.register(Body.executor(definition, sends));
+  private Worker.Builder newWorker(Worker.Builder builder) {
+    return builder.register(Body.executor(contract, sends));
   }
 
   private void killSessions() {

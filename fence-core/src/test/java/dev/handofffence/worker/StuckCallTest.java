@@ -35,11 +35,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Calls of the application that never return cost their own place, and are never doubled. */
+/** A stuck application call occupies only its own slot and is never duplicated in the worker. */
 @Timeout(300)
 class StuckCallTest {
 
-  private static final Body<String, String> LOSING = work -> WorkExit.ambiguous("lost");
+  private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
 
   private final Store store = new Store();
   private final CountDownLatch mayReturn = new CountDownLatch(1);
@@ -51,89 +51,88 @@ class StuckCallTest {
     store.close();
   }
 
-  /** What prepared an attempt once ran on the host's thread, one after the other. */
   @Test
-  void codecThatHangs_holdsUpNoNeighbour() {
+  void stuckCodec_doesNotBlockOtherJobs() {
     WorkContract<String, String> definition =
         WorkContract.of(
             "notes.hang", new HangingText(), PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
-    List<UUID> works = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.until(() -> works.stream().filter(this::hasSucceeded).count() == 7);
-      WorkerFixture.until(() -> host.health().running() == 1); // an attempt ends after its row
+    List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
+    Worker.Builder builder = store.worker(definition, WorkerFixture.succeeding());
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 7);
+      WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
       mayReturn.countDown();
     }
   }
 
   @Test
   void callThatDoesNotReturn_isNotRepeatedInItsProcess() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    Worker.Builder worker =
-        store.builder().concurrency(2).register(Body.executor(definition, deaf()));
-    try (Worker host = WorkerFixture.quick(worker).start()) {
+    Worker.Builder builder =
+        store.builder().concurrency(2).register(Body.executor(definition, unresponsive()));
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
-      WorkerFixture.until(
-          () -> store.history(work).contains("no_effect:earlier_attempt_still_runs"));
+      WorkerFixture.until(() -> store.history(work).contains("no_effect:earlier_attempt_running"));
 
       assertThat(calls).hasValue(1);
-      assertThat(store.dispatch(work, "attempt")).as("the first one alone").isEqualTo("0");
-      WorkerHealth health = host.health();
+      assertThat(store.dispatch(work, "attempt")).as("attempts consumed").isEqualTo("0");
+      WorkerHealth health = worker.health();
       assertThat(health.state()).isEqualTo(WorkerHealth.State.HEALTHY);
       assertThat(health.problem()).contains(Problem.EXECUTORS_STUCK);
       assertThat(health.detail().orElseThrow())
-          .isEqualTo("1 of 2 places are lost, by contract: {" + definition + "=1}");
+          .isEqualTo("1 of 2 slots are stuck, by contract: {" + definition + "=1}");
       mayReturn.countDown();
-      WorkerFixture.until(() -> host.health().problem().isEmpty());
+      WorkerFixture.until(() -> worker.health().problem().isEmpty());
     }
   }
 
   @Test
-  void hostThatHasLostAllPlaces_isStale() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
+  void workerWithAllSlotsStuck_isStalled() {
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    Worker.Builder worker =
-        store.builder().concurrency(1).register(Body.executor(definition, deaf()));
-    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofSeconds(1)).start()) {
+    Worker.Builder builder =
+        store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
+    try (Worker worker =
+        WorkerFixture.quick(builder).stallThreshold(Duration.ofSeconds(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
-      WorkerFixture.until(() -> isStuck(host.health()));
+      WorkerFixture.until(() -> isStuck(worker.health()));
       mayReturn.countDown();
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
-  /** The host was healthy, renewed the lease for an hour and took nothing more. */
   @Test
-  void executorServiceThatRunsNothing_costsItsPlaceAndNotTheWork() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.MANUAL_RESOLUTION);
+  void blockedThreadPool_releasesTheJobButKeepsTheSlot() {
+    WorkContract<String, String> definition =
+        WorkerFixture.shortLease(ProviderSafety.MANUAL_RESOLUTION);
     UUID work = store.enqueue(definition);
-    Queue<Runnable> unheard = new ConcurrentLinkedQueue<>();
-    Worker.Builder deaf = store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
-    try (Worker host =
-        WorkerFixture.quick(deaf.threadPool(unheard::add))
+    Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
+    Worker.Builder unresponsive =
+        store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
+    try (Worker worker =
+        WorkerFixture.quick(unresponsive.threadPool(queued::add))
             .stallThreshold(Duration.ofSeconds(1))
             .start()) {
-      WorkerFixture.until(() -> isStuck(host.health()));
+      WorkerFixture.until(() -> isStuck(worker.health()));
 
       lengthenLeases();
       Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
       WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
 
       assertThat(store.permits(work)).isEqualTo("no_effect applied");
-      unheard.remove().run();
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      queued.remove().run();
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
-  /** What a failure threw in its turn once cost the place, without a trace. */
   @Test
-  void logThatCannotBeWritten_costsNoPlace() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
+  void loggingFailure_leaksNoSlot() {
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     Body<String, String> failing =
         work -> {
           if (calls.getAndIncrement() == 0) {
@@ -141,25 +140,24 @@ class StuckCallTest {
           }
           return WorkExit.succeeded("sent");
         };
-    List<UUID> works = List.of(store.enqueue(definition), store.enqueue(definition));
-    Worker.Builder worker = store.worker(definition, failing).concurrency(1);
+    List<UUID> jobs = List.of(store.enqueue(definition), store.enqueue(definition));
+    Worker.Builder builder = store.worker(definition, failing).concurrency(1);
     PrintStream log = System.err;
-    try (Worker host = WorkerFixture.quick(worker).start()) {
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
       System.setErr(new FullLog());
-      works.forEach(work -> WorkerFixture.untilSucceeded(store, work));
-      WorkerFixture.until(() -> host.health().isHealthy());
+      jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
+      WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
       System.setErr(log);
     }
   }
 
-  /** The places of all that were taken together were lost, and their Work was put off for ever. */
   @Test
-  void executorServiceAndLogThatFail_costNoPlace() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
-    List<UUID> works = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
+  void threadPoolAndLoggingFailure_leakNoSlot() {
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    List<UUID> jobs = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
     Executor threads = Threads.pool("test");
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .worker(definition, WorkerFixture.succeeding())
             .concurrency(2)
@@ -172,9 +170,9 @@ class StuckCallTest {
                 });
     PrintStream log = System.err;
     System.setErr(new FullLog());
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      works.forEach(work -> WorkerFixture.untilSucceeded(store, work));
-      WorkerFixture.until(() -> host.health().isHealthy());
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
+      WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
       System.setErr(log);
     }
@@ -188,101 +186,98 @@ class StuckCallTest {
 
     @Override
     public void println(String line) {
-      if (line.contains("ended without a known outcome") || line.contains("the executor threw")) {
-        throw new OutOfMemoryError("no memory for words");
+      if (line.contains("has an ambiguous outcome") || line.contains("the thread pool threw")) {
+        throw new OutOfMemoryError("Java heap space");
       }
     }
   }
 
-  /** A host that was stopped once renewed the leases of what it had abandoned, for ever. */
   @Test
-  void hostThatHasStopped_renewsNoLease() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
+  void workerThatHasStopped_renewsNoLease() {
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    Worker host =
-        WorkerFixture.quick(store.builder().register(Body.executor(definition, deaf())))
+    Worker worker =
+        WorkerFixture.quick(store.builder().register(Body.executor(definition, unresponsive())))
             .drainTimeout(Duration.ZERO)
             .stopTimeout(Duration.ofMillis(100))
             .start();
     WorkerFixture.until(() -> calls.get() == 1);
 
-    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
+    assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
 
     lengthenLeases();
     Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
     WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
-    assertThat(store.permits(work)) // an attempt that began too late was put off
+    assertThat(store.permits(work)) // an attempt that starts too late is postponed
         .matches("(no_effect )*unresolved applied");
   }
 
-  /** Only the first worker is to lose its Work. */
+  /** Ensures that only the first worker loses its lease. */
   private void lengthenLeases() {
     store.database.unchecked("UPDATE durable.contract SET lease_duration = interval '1 hour'");
   }
 
-  /** Two reconcilers that hung once ended all reconciliation. */
   @Test
   void reconcilersThatHang_doNotStopReconciliation() {
     WorkContract<String, String> definition =
-        WorkerFixture.brief(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Worker.Builder worker =
+        WorkerFixture.shortLease(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Worker.Builder builder =
         store
             .builder()
             .concurrency(4)
             .register(
                 Body.executor(
                     definition,
-                    LOSING,
+                    RETURNS_AMBIGUOUS,
                     (work, token) -> {
                       if (calls.getAndIncrement() == 0) {
                         mayReturn.await();
                       }
                       return Evidence.applied("found");
                     }));
-    List<UUID> works = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
-    store.worker(definition, LOSING).runOnce(3, Duration.ofMinutes(5));
-    works.forEach(
+    List<UUID> jobs = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
+    store.worker(definition, RETURNS_AMBIGUOUS).runOnce(3, Duration.ofMinutes(5));
+    jobs.forEach(
         work ->
             store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 s'"));
 
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.until(() -> works.stream().filter(this::hasSucceeded).count() == 2);
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 2);
       WorkerFixture.until(
-          () -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
+          () -> worker.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
       mayReturn.countDown();
     }
   }
 
-  /** A listener that hung for one Work once ended the telling of all others. */
   @Test
-  void listenerThatDoesNotReturn_isSeenAndHoldsUpNoOtherEnd() {
+  void stuckCompletionCallback_isReportedAndDoesNotBlockOthers() {
     HangingListener executor = new HangingListener();
     UUID first = store.enqueue(executor.contract());
-    try (Worker host =
+    try (Worker worker =
         WorkerFixture.quick(store.builder().register(executor))
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       UUID second = store.enqueue(executor.contract());
 
-      WorkerFixture.until(() -> executor.told.contains(second));
+      WorkerFixture.until(() -> executor.notified.contains(second));
 
-      Optional<String> observed = Optional.of("1 listeners do not return");
-      WorkerFixture.until(() -> host.health().detail().equals(observed));
+      Optional<String> observed = Optional.of("1 completion callbacks are stuck");
+      WorkerFixture.until(() -> worker.health().detail().equals(observed));
       assertThat(hasSucceeded(first)).isTrue();
       mayReturn.countDown();
-      WorkerFixture.until(() -> host.health().problem().isEmpty());
-      WorkerFixture.until(() -> executor.told.contains(first));
+      WorkerFixture.until(() -> worker.health().problem().isEmpty());
+      WorkerFixture.until(() -> executor.notified.contains(first));
     }
   }
 
-  /** The listener of the first end hangs. */
+  /** Blocks in its first completion callback. */
   private final class HangingListener
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
-    private final List<UUID> told = new CopyOnWriteArrayList<>();
+    private final List<UUID> notified = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
-        WorkerFixture.brief(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
+        WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
     @Override
     public WorkContract<String, String> contract() {
@@ -297,9 +292,9 @@ class StuckCallTest {
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
       if (calls.getAndIncrement() == 0) {
-        Threads.await(mayReturn, Duration.ofMinutes(5)); // deaf to interrupts
+        Threads.await(mayReturn, Duration.ofMinutes(5)); // ignores interrupts
       }
-      told.add(work.id());
+      notified.add(work.id());
     }
   }
 
@@ -309,27 +304,27 @@ class StuckCallTest {
   }
 
   /**
-   * An outage that was longer than the leases once had every busy worker restarted by its probe.
+   * Otherwise an outage longer than a lease would make liveness probes restart all busy workers.
    */
   @Test
-  void hostWhosePlacesWereLostJustNow_isNotStale() {
-    WorkContract<String, String> definition = WorkerFixture.brief(ProviderSafety.IDEMPOTENT);
+  void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {
+    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
-    Worker.Builder worker =
-        store.builder().concurrency(1).register(Body.executor(definition, deaf()));
-    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofHours(1)).start()) {
+    Worker.Builder builder =
+        store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
+    try (Worker worker = WorkerFixture.quick(builder).stallThreshold(Duration.ofHours(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
       WorkerFixture.until(
-          () -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
+          () -> worker.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
 
-      assertThat(host.health().state()).isNotEqualTo(WorkerHealth.State.STALLED);
+      assertThat(worker.health().state()).isNotEqualTo(WorkerHealth.State.STALLED);
       mayReturn.countDown();
     }
   }
 
-  private Body<String, String> deaf() {
+  private Body<String, String> unresponsive() {
     return work -> {
       calls.incrementAndGet();
       mayReturn.await();
@@ -337,7 +332,7 @@ class StuckCallTest {
     };
   }
 
-  /** Text whose first reader waits. */
+  /** Blocks in its first decode call. */
   private final class HangingText implements PayloadCodec<String> {
 
     @Override

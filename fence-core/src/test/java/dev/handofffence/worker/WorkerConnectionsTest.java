@@ -24,30 +24,29 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A host keeps its connections for itself, and takes nothing while one is missing. */
+/** A worker holds dedicated connections and claims nothing while one is missing. */
 @Timeout(300)
 class WorkerConnectionsTest {
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @AfterEach
   void close() {
     store.close();
   }
 
-  /** They were once opened when first needed: ten seconds into the first long attempt. */
   @Test
-  void hostThatLacksAConnection_takesNothing() throws Exception {
-    UUID work = store.enqueue(definition);
+  void missingConnection_preventsClaiming() throws Exception {
+    UUID work = store.enqueue(contract);
     try (HikariDataSource pool = pool(5)) {
-      List<Connection> taken = List.of(connect(pool), connect(pool));
-      try (Worker host = runtime(pool, 1).start()) {
-        WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
-        assertThat(host.health().problem()).contains(Problem.STORE_UNAVAILABLE);
+      List<Connection> borrowed = List.of(connect(pool), connect(pool));
+      try (Worker worker = newWorker(pool, 1).start()) {
+        WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
+        assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
         assertThat(store.state(work)).isEqualTo("ready");
 
-        for (Connection each : taken) {
+        for (Connection each : borrowed) {
           each.close();
         }
         WorkerFixture.untilSucceeded(store, work);
@@ -56,24 +55,26 @@ class WorkerConnectionsTest {
   }
 
   @Test
-  void applicationThatTakesTheRestOfThePool_costsNoLease() throws Exception {
+  void exhaustedPool_doesNotPreventLeaseRenewal() throws Exception {
     WorkerFixture.Held held = new WorkerFixture.Held();
-    WorkContract<String, String> brief =
-        WorkerFixture.brief(ProviderSafety.PROVIDER_KEYED).leaseDuration(Duration.ofSeconds(10));
-    UUID work = store.enqueue(brief);
+    WorkContract<String, String> shortLease =
+        WorkerFixture.shortLease(ProviderSafety.PROVIDER_KEYED)
+            .leaseDuration(Duration.ofSeconds(10));
+    UUID work = store.enqueue(shortLease);
     try (HikariDataSource pool = pool(5)) {
-      Worker.Builder worker = store.builder(pool).register(Body.executor(brief, held.executors()));
-      try (Worker host = worker.start()) {
+      Worker.Builder builder =
+          store.builder(pool).register(Body.executor(shortLease, held.executors()));
+      try (Worker worker = builder.start()) {
         WorkerFixture.until(() -> held.running.getCount() == 0);
         String granted = store.dispatch(work, "lease_expires_at");
-        List<Connection> taken = takeAll(pool);
+        List<Connection> borrowed = borrowAll(pool);
         WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(granted));
-        for (Connection each : taken) {
+        for (Connection each : borrowed) {
           each.close();
         }
-        held.mayEnd.countDown();
+        held.mayFinish.countDown();
         WorkerFixture.untilSucceeded(store, work);
-        WorkerFixture.untilHealthy(host);
+        WorkerFixture.untilHealthy(worker);
       }
     }
     assertThat(store.history(work)).isEqualTo("enqueued claimed succeeded");
@@ -83,21 +84,22 @@ class WorkerConnectionsTest {
   void poolThatIsTooSmall_isWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource small = pool(11);
-        Worker host = runtime(small, 8).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      assertThat(log.text()).contains("has 11 connections at most").contains("allow 12");
+        Worker worker = newWorker(small, 8).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      assertThat(log.text()).contains("pool size is 11").contains("pool size to 12");
     }
   }
 
-  /** A worker with one data source keeps five: it would have run nothing, and been healthy. */
+  /** A worker with a single data source holds five connections. */
   @Test
   void poolThatLeavesNoConnectionForAnExecutor_isRefused() {
     try (HikariDataSource all = pool(5)) {
-      Worker.Builder worker = runtime(all, 1).dispatcher(all);
-      assertThatThrownBy(worker::start)
+      Worker.Builder builder = newWorker(all, 1).dispatcher(all);
+      assertThatThrownBy(builder::start)
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR100")
-          .hasMessageContaining("has 5 connections at most, and a worker keeps 5; allow 6");
+          .hasMessageContaining(
+              "pool size is 5, but a worker holds 5 connections; increase it to 6");
     }
   }
 
@@ -105,13 +107,13 @@ class WorkerConnectionsTest {
   void poolThatIsLargeEnough_isNotWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource enough = pool(12);
-        Worker host = runtime(enough, 8).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      assertThat(log.text()).doesNotContain("connections at most");
+        Worker worker = newWorker(enough, 8).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      assertThat(log.text()).doesNotContain("maximum pool size");
     }
   }
 
-  /** The pool gives up soon, and a busy machine connects slowly. */
+  /** Retries, because the pool's timeout is short and a busy machine connects slowly. */
   private static Connection connect(HikariDataSource pool) throws SQLException {
     while (true) {
       try {
@@ -122,22 +124,22 @@ class WorkerConnectionsTest {
     }
   }
 
-  private static List<Connection> takeAll(HikariDataSource pool) throws SQLException {
-    List<Connection> taken = new ArrayList<>();
+  private static List<Connection> borrowAll(HikariDataSource pool) throws SQLException {
+    List<Connection> borrowed = new ArrayList<>();
     while (true) {
       try {
-        taken.add(pool.getConnection());
-      } catch (SQLTransientConnectionException e) { // none is left
-        return taken;
+        borrowed.add(pool.getConnection());
+      } catch (SQLTransientConnectionException e) { // the pool is exhausted
+        return borrowed;
       }
     }
   }
 
-  private Worker.Builder runtime(HikariDataSource pool, int concurrency) {
+  private Worker.Builder newWorker(HikariDataSource pool, int concurrency) {
     return store
         .builder(pool)
         .concurrency(concurrency)
-        .register(Body.executor(definition, WorkerFixture.succeeding()));
+        .register(Body.executor(contract, WorkerFixture.succeeding()));
   }
 
   private HikariDataSource pool(int size) {

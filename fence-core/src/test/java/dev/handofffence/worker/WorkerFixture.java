@@ -13,22 +13,22 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
-/** What tests of the worker host have in common. */
+/** Shared contracts, executors and wait conditions for worker tests. */
 final class WorkerFixture {
 
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  /** So slow that whatever happens in time was not found by polling. */
+  /** A poll interval longer than any test. */
   static final Duration NEVER = Duration.ofHours(1);
 
   private WorkerFixture() {}
 
-  /** Options of a host that notices everything soon. */
+  /** Shortens the poll and heartbeat intervals, for tests that wait for them. */
   static Worker.Builder quick(Worker.Builder builder) {
     return builder
         .pollInterval(Duration.ofMillis(5), Duration.ofMillis(50))
         .heartbeatInterval(Duration.ofMillis(200))
-        .drainTimeout(PATIENCE);
+        .drainTimeout(TIMEOUT);
   }
 
   /** Polls once an hour, so only a notification can wake the worker in time. */
@@ -37,17 +37,17 @@ final class WorkerFixture {
   }
 
   /** Closes the worker and returns whether all its calls finished in time. */
-  static boolean closesCleanly(Worker worker) {
-    worker.close();
-    return worker.drain(Duration.ZERO);
+  static boolean closesCleanly(Worker builder) {
+    builder.close();
+    return builder.drain(Duration.ZERO);
   }
 
   static WorkContract<String, String> keyed() {
     return Store.definition(ProviderSafety.PROVIDER_KEYED);
   }
 
-  /** With leases that are renewed and lost soon. */
-  static WorkContract<String, String> brief(ProviderSafety safety) {
+  /** Returns a contract with a one-second lease. */
+  static WorkContract<String, String> shortLease(ProviderSafety safety) {
     return Store.definition(safety, Store.SOON)
         .timeout(Duration.ofHours(1))
         .leaseDuration(Duration.ofSeconds(1));
@@ -57,18 +57,18 @@ final class WorkerFixture {
     return work -> WorkExit.succeeded("sent");
   }
 
-  /** Executors that say when they run and end when they may, or when their token fires. */
+  /** Provides executors that block until they are released or canceled. */
   static final class Held {
 
     final CountDownLatch running = new CountDownLatch(1);
-    final CountDownLatch mayEnd = new CountDownLatch(1);
+    final CountDownLatch mayFinish = new CountDownLatch(1);
 
     Body<String, String> executors() {
       return work -> {
         CancellationToken.Registration registration =
-            work.cancellation().onCancel(mayEnd::countDown);
+            work.cancellation().onCancel(mayFinish::countDown);
         running.countDown();
-        mayEnd.await();
+        mayFinish.await();
         registration.close();
         return work.cancellation().isCancelled()
             ? WorkExit.retryBeforeEffect("stopped")
@@ -76,47 +76,47 @@ final class WorkerFixture {
       };
     }
 
-    /** The same, but deaf to its token. */
-    Body<String, String> deafExecutors() {
+    /** Returns an executor that ignores cancellation. */
+    Body<String, String> ignoringCancellation() {
       return work -> {
         running.countDown();
-        mayEnd.await();
+        mayFinish.await();
         return WorkExit.succeeded("sent");
       };
     }
   }
 
   static void until(Callable<Boolean> condition) {
-    Awaitility.await().atMost(PATIENCE).pollInterval(Duration.ofMillis(20)).until(condition);
+    Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(condition);
   }
 
-  static void untilState(Worker host, WorkerHealth.State state) {
-    until(() -> host.health().state() == state);
+  static void untilState(Worker worker, WorkerHealth.State state) {
+    until(() -> worker.health().state() == state);
   }
 
-  static void untilHealthy(Worker host) {
-    untilState(host, WorkerHealth.State.HEALTHY);
+  static void untilHealthy(Worker worker) {
+    untilState(worker, WorkerHealth.State.HEALTHY);
   }
 
-  /** Judges one look: a second one might find the host in another step. */
-  static void untilHealth(Worker host, Predicate<WorkerHealth> condition) {
-    until(() -> condition.test(host.health()));
+  /** Tests one snapshot at a time, because health can change between two calls. */
+  static void untilHealth(Worker worker, Predicate<WorkerHealth> condition) {
+    until(() -> condition.test(worker.health()));
   }
 
   static void untilSucceeded(Store store, UUID work) {
     until(() -> store.state(work).equals("succeeded"));
   }
 
-  /** Returns when acceptance would notify. */
+  /** Waits until a worker requests notifications. */
   static void untilIdle(Store store) {
     until(() -> isTrue(store, "SELECT count(*) > 0 FROM durable.worker WHERE idle_until > now()"));
   }
 
-  static boolean isTrue(Store store, String question) {
-    return store.database.queryValue(question).equals("t");
+  static boolean isTrue(Store store, String query) {
+    return store.database.queryValue(query).equals("t");
   }
 
-  /** Ends every session of the runtime and the dispatcher, as an administrator does: 57P01. */
+  /** Terminates all runtime and dispatcher sessions with SQLSTATE 57P01. */
   static void killSessions(Store store) {
     store.database.execute(
         "SELECT pg_terminate_backend(pid, 300000) FROM pg_stat_activity WHERE datname = current_database() AND usename IN ('fence_it_runtime', 'fence_it_dispatcher')");

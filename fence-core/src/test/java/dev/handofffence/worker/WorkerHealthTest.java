@@ -21,12 +21,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a host says about itself, and that it gets over everything that can be got over. */
+/** Health states and recovery from each failure. */
 @Timeout(300)
 class WorkerHealthTest {
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
 
@@ -36,46 +36,46 @@ class WorkerHealthTest {
   }
 
   @Test
-  void host_isNotStartedUntilItIsRegisteredAndHasLooked() {
+  void worker_isNotStartedUntilItsFirstHeartbeatAndPoll() {
     connections.hold();
-    try (Worker host = WorkerFixture.quick(runtime()).start()) {
-      assertThat(host.health().state()).isEqualTo(WorkerHealth.State.NOT_STARTED);
+    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
+      assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.NOT_STARTED);
       connections.open();
       WorkerFixture.untilHealth(
-          host,
+          worker,
           health -> health.isHealthy() && health.problem().isEmpty() && health.detail().isEmpty());
     }
   }
 
   @Test
-  void hostWhosePassHangs_isStale() {
+  void blockedPoll_stallsTheWorker() {
     GatedConnections dispatcher = new GatedConnections(store.database.dispatcher(), name -> true);
     dispatcher.hold();
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder()
             .dispatcher(dispatcher)
-            .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = WorkerFixture.quick(worker).stallThreshold(Duration.ofMillis(300)).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.STALLED);
-      assertThat(host.health().problem()).contains(Problem.WORKER_STALLED);
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
+    try (Worker worker =
+        WorkerFixture.quick(builder).stallThreshold(Duration.ofMillis(300)).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.STALLED);
+      assertThat(worker.health().problem()).contains(Problem.WORKER_STALLED);
 
       dispatcher.open();
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
-  /** A host that waited for a locked table for 12 seconds once called itself healthy. */
   @Test
-  void hostThatWaitsForALock_saysSoBeforeItIsStale() throws Exception {
+  void lockWait_isReportedBeforeTheStallThreshold() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
-        Worker host = WorkerFixture.quick(runtime()).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+        Worker worker = WorkerFixture.quick(newWorker()).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
-      UUID work = store.enqueue(definition);
+      UUID work = store.enqueue(contract);
 
       WorkerFixture.untilHealth(
-          host,
+          worker,
           health ->
               health.state() == WorkerHealth.State.UNAVAILABLE
                   && health.problem().equals(Optional.of(Problem.STORE_BUSY)));
@@ -86,39 +86,39 @@ class WorkerHealthTest {
   }
 
   @Test
-  void hostThatWaitsForALock_isStale() throws Exception {
+  void workerThatWaitsForALock_isStalled() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
-        Worker host =
-            WorkerFixture.quick(runtime()).stallThreshold(Duration.ofMillis(300)).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+        Worker worker =
+            WorkerFixture.quick(newWorker()).stallThreshold(Duration.ofMillis(300)).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
-      UUID work = store.enqueue(definition);
+      UUID work = store.enqueue(contract);
 
       WorkerFixture.untilHealth(
-          host,
+          worker,
           health ->
               health.state() == WorkerHealth.State.STALLED
-                  && health.detail().orElseThrow().contains("host"));
+                  && health.detail().orElseThrow().contains("claims"));
 
       other.commit();
       WorkerFixture.untilSucceeded(store, work);
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
   @Test
-  void idleHost_isNotStaleHoweverLongItsPausesAre() {
-    try (Worker host =
-        WorkerFixture.quick(runtime())
+  void longPollInterval_doesNotStallTheWorker() {
+    try (Worker worker =
+        WorkerFixture.quick(newWorker())
             .pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER)
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       String heartbeat = heartbeat();
-      WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // longer than the bound
+      WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // exceeds the stall threshold
 
-      assertThat(host.health().detail().orElse("")).doesNotContain("host");
-      WorkerFixture.untilHealthy(host);
+      assertThat(worker.health().detail().orElse("")).doesNotContain("claims");
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
@@ -135,27 +135,27 @@ class WorkerHealthTest {
   }
 
   @Test
-  void wrongPasswordOfTheRuntime_isSaid() {
+  void wrongRuntimePassword_isReported() {
     connections.refuseWith(new SQLException("server text", "28P01"));
-    assertSaysWrongPassword(runtime());
+    assertReportsWrongPassword(newWorker());
   }
 
   @Test
-  void wrongPasswordOfTheDispatcher_isSaid() {
+  void wrongDispatcherPassword_isReported() {
     GatedConnections dispatcher = new GatedConnections(store.database.dispatcher(), name -> true);
     dispatcher.refuseWith(new SQLException("server text", "28P01"));
-    assertSaysWrongPassword(
+    assertReportsWrongPassword(
         store
             .builder()
             .dispatcher(dispatcher)
-            .register(Body.executor(definition, WorkerFixture.succeeding())));
+            .register(Body.executor(contract, WorkerFixture.succeeding())));
   }
 
-  private static void assertSaysWrongPassword(Worker.Builder worker) {
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+  private static void assertReportsWrongPassword(Worker.Builder builder) {
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
-      WorkerHealth health = host.health();
+      WorkerHealth health = worker.health();
       assertThat(health.problem()).contains(Problem.STORE_UNAVAILABLE);
       assertThat(health.detail()).contains("SQLSTATE 28P01, the password or the role is wrong");
       assertThat(health.toString()).doesNotContain("server text");
@@ -163,95 +163,95 @@ class WorkerHealthTest {
   }
 
   private void assertUnavailableUntilOpen() {
-    Worker.Builder worker = runtime();
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
-      assertThat(host.health().problem()).contains(Problem.STORE_UNAVAILABLE);
+    Worker.Builder builder = newWorker();
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
+      assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
       connections.open();
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     }
   }
 
   @Test
-  void rotatedEpoch_makesTheHostIncompatibleAndOneOfTheNewEpochGoesOn() {
-    Worker.Builder old = runtime();
+  void epochRotation_makesOnlyOldWorkersIncompatible() {
+    Worker.Builder old = newWorker();
     UUID next = UUID.randomUUID();
     Worker.Builder fresh =
         store
             .builder(StoreIdentity.of(store.identity().storeId(), next))
-            .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = WorkerFixture.quick(old).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
+    try (Worker worker = WorkerFixture.quick(old).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
 
       rotateTo(next);
 
-      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
-      assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
-      UUID work = acceptIn(next);
+      WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(worker.health().problem()).contains(Problem.EPOCH_MISMATCH);
+      UUID work = enqueueIn(next);
       try (Worker successor = WorkerFixture.quick(fresh).start()) {
         WorkerFixture.untilSucceeded(store, work);
         assertThat(successor.health().isHealthy()).isTrue();
       }
-      assertThat(host.health().problem()).contains(Problem.EPOCH_MISMATCH);
+      assertThat(worker.health().problem()).contains(Problem.EPOCH_MISMATCH);
     }
   }
 
-  /** So that a rotation needs no gap between the hosts of both epochs. */
+  /** Workers for the next epoch can be deployed before the rotation. */
   @Test
-  void hostOfTheNextEpoch_waitsForItsRotation() {
+  void workerOfTheNextEpoch_waitsForItsRotation() {
     UUID next = UUID.randomUUID();
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder(StoreIdentity.of(store.identity().storeId(), next))
-            .register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
 
       rotateTo(next);
 
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      WorkerFixture.untilSucceeded(store, acceptIn(next));
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, enqueueIn(next));
     }
   }
 
   @Test
-  void hostOfAnOtherStore_isIncompatible() {
+  void workerOfAnotherStore_isIncompatible() {
     StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
-    Worker.Builder worker =
-        store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
-      assertThat(host.health().problem()).contains(Problem.STORE_MISMATCH);
+    Worker.Builder builder =
+        store.builder(other).register(Body.executor(contract, WorkerFixture.succeeding()));
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(worker.health().problem()).contains(Problem.STORE_MISMATCH);
       assertThat(store.database.queryValue("SELECT count(*) FROM durable.worker")).isEqualTo("0");
     }
   }
 
-  /** Between two heartbeats it once said that it had not started, without a reason. */
+  /** The state must not fall back to NOT_STARTED between heartbeats. */
   @Test
-  void hostOfAnotherStore_staysIncompatible() {
+  void workerOfAnotherStore_staysIncompatible() {
     StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
-    Worker.Builder worker =
-        store.builder(other).register(Body.executor(definition, WorkerFixture.succeeding()));
+    Worker.Builder builder =
+        store.builder(other).register(Body.executor(contract, WorkerFixture.succeeding()));
     AtomicInteger inARow = new AtomicInteger();
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       WorkerFixture.until(
           () -> {
-            boolean isSaid = host.health().state() == WorkerHealth.State.INCOMPATIBLE;
-            return inARow.updateAndGet(before -> isSaid ? before + 1 : 0) == 50;
+            boolean isReported = worker.health().state() == WorkerHealth.State.INCOMPATIBLE;
+            return inARow.updateAndGet(before -> isReported ? before + 1 : 0) == 50;
           });
     }
   }
 
   @Test
-  void missingSchema_isIncompatibleUntilItIsThere() {
+  void missingSchema_isIncompatibleUntilRestored() {
     store.database.execute("ALTER SCHEMA durable RENAME TO elsewhere");
-    try (Worker host = WorkerFixture.quick(runtime()).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.INCOMPATIBLE);
-      assertThat(host.health().problem()).contains(Problem.SCHEMA_MISSING);
+    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
+      assertThat(worker.health().problem()).contains(Problem.SCHEMA_MISSING);
 
       store.database.execute("ALTER SCHEMA elsewhere RENAME TO durable");
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
@@ -259,11 +259,11 @@ class WorkerHealthTest {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
-  private UUID acceptIn(UUID epoch) {
+  private UUID enqueueIn(UUID epoch) {
     StoreIdentity identity = StoreIdentity.of(store.identity().storeId(), epoch);
-    Enqueuer acceptance =
+    Enqueuer enqueuer =
         new Enqueuer(identity, store.database.runtime(), EnqueueLimits.standard(), true);
-    return acceptance.enqueue(Store.request(definition, Store.SCOPE)).orElseThrow().workId();
+    return enqueuer.enqueue(Store.request(contract, Store.SCOPE)).orElseThrow().workId();
   }
 
   private void rotateTo(UUID next) {
@@ -271,9 +271,7 @@ class WorkerHealthTest {
         "UPDATE durable.store SET epoch_no = epoch_no + 1, active_epoch = '%s'".formatted(next));
   }
 
-  private Worker.Builder runtime() {
-    return store
-        .builder(connections)
-        .register(Body.executor(definition, WorkerFixture.succeeding()));
+  private Worker.Builder newWorker() {
+    return store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
   }
 }

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When a host asks acceptance to notify it, and when it does without. */
+/** A worker requests notifications only while it is idle. */
 @Timeout(300)
 class WorkerIdleTest {
 
   private static final String IS_BUSY = "SELECT bool_and(idle_until IS NULL) FROM durable.worker";
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @AfterEach
   void close() {
@@ -25,8 +25,8 @@ class WorkerIdleTest {
   }
 
   @Test
-  void idleHost_remainsSoByItsHeartbeats() {
-    try (Worker host = WorkerFixture.hourly(runtime()).start()) {
+  void heartbeat_extendsTheIdleMarker() {
+    try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
       String until = store.database.queryValue("SELECT max(idle_until) FROM durable.worker");
 
@@ -35,13 +35,12 @@ class WorkerIdleTest {
               WorkerFixture.isTrue(
                   store,
                   "SELECT bool_and(idle_until > '%s') FROM durable.worker".formatted(until)));
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** The host has looked, found nothing, and is about to say that it is idle. */
   @Test
-  void workAcceptedBetweenTheLookAndTheMark_isFoundAtOnce() throws Exception {
+  void jobEnqueuedBetweenPollAndIdleMarker_isFoundImmediately() throws Exception {
     store.database.execute(
         """
         CREATE FUNCTION public.wait() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
@@ -51,41 +50,41 @@ class WorkerIdleTest {
         """);
     try (CallerSession gate = CallerSession.open(store.database.superuser())) {
       gate.execute("SELECT pg_advisory_xact_lock(42)");
-      try (Worker host = WorkerFixture.hourly(runtime()).start()) {
+      try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
         Waits.untilWaiting(store.database, 1);
-        UUID work = store.enqueue(definition);
+        UUID work = store.enqueue(contract);
         gate.commit();
 
         WorkerFixture.untilSucceeded(store, work);
-        WorkerFixture.untilHealthy(host);
+        WorkerFixture.untilHealthy(worker);
       }
     }
   }
 
   @Test
-  void hostWithoutAFreePlace_isBusyUntilItHasOne() {
+  void workerWithoutAFreeSlot_isBusyUntilItHasOne() {
     WorkerFixture.Held held = new WorkerFixture.Held();
-    Worker.Builder worker =
-        store.builder().concurrency(1).register(Body.executor(definition, held.executors()));
+    Worker.Builder builder =
+        store.builder().concurrency(1).register(Body.executor(contract, held.executors()));
 
-    try (Worker host = WorkerFixture.hourly(worker).start()) {
+    try (Worker worker = WorkerFixture.hourly(builder).start()) {
       WorkerFixture.untilIdle(store);
-      UUID first = store.enqueue(definition);
-      UUID second = store.enqueue(definition);
+      UUID first = store.enqueue(contract);
+      UUID second = store.enqueue(contract);
       WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
-      held.mayEnd.countDown();
+      held.mayFinish.countDown();
 
       WorkerFixture.untilSucceeded(store, first);
       WorkerFixture.untilSucceeded(store, second);
       WorkerFixture.untilIdle(store);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** PostgreSQL commits transactions that notify one after the other. */
+  /** PostgreSQL serializes the commits of transactions that call NOTIFY. */
   @Test
-  void hostThatIsNotifiedTooOften_doesWithoutForAWhile() {
-    try (Worker host = WorkerFixture.quick(runtime()).start()) {
+  void notificationBurst_switchesToPollingTemporarily() {
+    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
 
       WorkerFixture.until(
@@ -94,29 +93,29 @@ class WorkerIdleTest {
                 "DO $$ BEGIN FOR i IN 1..20 LOOP PERFORM pg_notify('durable_work', i::text); END LOOP; END $$");
             return store.database.queryValue(IS_BUSY).equals("t");
           });
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.untilIdle(store);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
   @Test
-  void drainingHost_isNotNotified() {
-    try (Worker host = WorkerFixture.hourly(runtime()).start()) {
+  void drainingWorker_isNotNotified() {
+    try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
       requestDrain("now()");
 
       WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
       requestDrain("NULL");
       WorkerFixture.untilIdle(store);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** Acceptance took the host for dead, and notified nothing. */
+  /** The idle marker has expired, so the enqueue sends no notification. */
   @Test
-  void workAcceptedWhileAReportWasHeldUp_isFoundAtOnce() throws Exception {
-    try (Worker host = WorkerFixture.hourly(runtime()).start();
+  void jobEnqueuedDuringABlockedHeartbeat_isFoundImmediately() throws Exception {
+    try (Worker worker = WorkerFixture.hourly(newWorker()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
@@ -124,27 +123,26 @@ class WorkerIdleTest {
           () ->
               WorkerFixture.isTrue(
                   store, "SELECT bool_and(idle_until < now()) FROM durable.worker"));
-      UUID work = store.enqueue(definition);
+      UUID work = store.enqueue(contract);
       other.commit();
 
       WorkerFixture.untilSucceeded(store, work);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** A person who has the worker's row locked must not keep it from its Work. */
   @Test
-  void lockedRow_holdsUpNoWork() throws Exception {
-    try (Worker host = WorkerFixture.quick(runtime()).start();
+  void lockedWorkerRow_doesNotBlockJobs() throws Exception {
+    try (Worker worker = WorkerFixture.quick(newWorker()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
 
       for (int i = 0; i < 3; i++) {
-        WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+        WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       }
       other.commit();
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
@@ -152,7 +150,7 @@ class WorkerIdleTest {
     store.database.execute("UPDATE durable.worker SET drain_requested_at = " + at);
   }
 
-  private Worker.Builder runtime() {
-    return store.worker(definition, WorkerFixture.succeeding());
+  private Worker.Builder newWorker() {
+    return store.worker(contract, WorkerFixture.succeeding());
   }
 }

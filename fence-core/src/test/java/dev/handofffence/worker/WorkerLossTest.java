@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** A host gets over every kind of loss of its database. */
+/** A worker recovers from lost database connections. */
 @Timeout(300)
 class WorkerLossTest {
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @AfterEach
   void close() {
@@ -34,41 +34,40 @@ class WorkerLossTest {
   }
 
   @Test
-  void sessionsEndedByAnAdministrator_areReplaced() {
-    Worker.Builder worker = runtime(store.database.runtime(), store.database.dispatcher());
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
-      assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
+  void terminatedSessions_areReplaced() {
+    Worker.Builder builder = newWorker(store.database.runtime(), store.database.dispatcher());
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
+      assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
     }
   }
 
   @Test
-  void pooledSessionsEndedByAnAdministrator_areReplaced() {
+  void terminatedPooledSessions_areReplaced() {
     try (HikariDataSource runtimePool = pool(DurableDatabase.RUNTIME, 8);
         HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER, 1)) {
-      Worker.Builder worker = runtime(runtimePool, dispatcherPool);
-      try (Worker host = WorkerFixture.quick(worker).start()) {
-        assertRunsAfter(host, () -> WorkerFixture.killSessions(store));
+      Worker.Builder builder = newWorker(runtimePool, dispatcherPool);
+      try (Worker worker = WorkerFixture.quick(builder).start()) {
+        assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
       }
     }
   }
 
   @Test
-  void hostThatIsClosedDuringAnOutage_stopsAllTheSame() {
+  void close_succeedsDuringAnOutage() {
     GatedConnections connections = new GatedConnections(store.database.runtime(), name -> true);
-    Worker.Builder worker = runtime(connections, store.database.dispatcher());
-    Worker host = WorkerFixture.quick(worker).start();
-    WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+    Worker.Builder builder = newWorker(connections, store.database.dispatcher());
+    Worker worker = WorkerFixture.quick(builder).start();
+    WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     connections.refuseWith(new SQLException("down", "08006"));
     WorkerFixture.killSessions(store);
-    WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+    WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
-    host.close();
+    worker.close();
 
-    assertThat(host.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
+    assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
   }
 
-  /** Such as a class of a pool that cannot be loaded; the loop outlives it. */
   @Test
   void dataSourceThatThrowsAnError_isTriedAgain() {
     AtomicBoolean broken = new AtomicBoolean(true);
@@ -87,83 +86,83 @@ class WorkerLossTest {
             return getConnection();
           }
         };
-    Worker.Builder worker = runtime(store.database.runtime(), dispatcher);
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+    Worker.Builder builder = newWorker(store.database.runtime(), dispatcher);
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
       broken.set(false);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
   @Test
-  void readOnlyServer_isLeftForTheOneThatCanBeWritten() {
-    Worker.Builder worker = runtime(store.database.runtime(), store.database.dispatcher());
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      setReadOnly("on"); // as after a failover, when the old primary has become a standby
+  void readOnlyServer_causesAReconnect() {
+    Worker.Builder builder = newWorker(store.database.runtime(), store.database.dispatcher());
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      setReadOnly("on"); // simulates a primary that was demoted in a failover
       WorkerFixture.killSessions(store);
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
       setReadOnly("off");
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     }
   }
 
   @Test
   void networkThatBreaks_isReconnected() {
     try (WireProxy proxy = store.database.proxy()) {
-      Worker.Builder worker = runtime(proxy);
-      try (Worker host = WorkerFixture.quick(worker).start()) {
-        WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      Worker.Builder builder = newWorker(proxy);
+      try (Worker worker = WorkerFixture.quick(builder).start()) {
+        WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
         WireFault discovery =
             proxy.cut(WirePoint.before(sql -> sql.contains("recursive \"lane\"")));
         WireFault heartbeat = proxy.cut(WirePoint.after("LISTEN durable_work"));
         WorkerFixture.until(() -> discovery.isReached() && heartbeat.isReached());
 
-        WorkerFixture.untilSucceeded(store, store.enqueue(definition));
-        WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+        WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+        WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       }
     }
   }
 
-  /** The server's answer never comes and no side resets the connection. */
+  /** The response never arrives, and neither side resets the connection. */
   @Test
-  void halfOpenConnection_isGivenUpAfterABound() {
+  void halfOpenConnection_timesOut() {
     try (WireProxy proxy = store.database.proxy()) {
-      Worker.Builder worker = runtime(proxy);
-      try (Worker host = WorkerFixture.quick(worker).start()) {
-        WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      Worker.Builder builder = newWorker(proxy);
+      try (Worker worker = WorkerFixture.quick(builder).start()) {
+        WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
         try (WireFault silence =
             proxy.hold(WirePoint.after(sql -> sql.contains("recursive \"lane\"")))) {
           silence.awaitReached();
-          WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+          WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         }
-        WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+        WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       }
     }
   }
 
-  private void assertRunsAfter(Worker host, Runnable loss) {
-    WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+  private void assertRunsAfter(Worker worker, Runnable loss) {
+    WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     loss.run();
-    WorkerFixture.untilSucceeded(store, store.enqueue(definition));
-    WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-    assertThat(host.health().problem()).isEmpty();
+    WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+    WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+    assertThat(worker.health().problem()).isEmpty();
   }
 
-  private Worker.Builder runtime(WireProxy proxy) {
-    return runtime(
+  private Worker.Builder newWorker(WireProxy proxy) {
+    return newWorker(
         store.database.through(proxy, DurableDatabase.RUNTIME),
         store.database.through(proxy, DurableDatabase.DISPATCHER));
   }
 
-  private Worker.Builder runtime(DataSource worker, DataSource dispatcher) {
+  private Worker.Builder newWorker(DataSource builder, DataSource dispatcher) {
     return store
-        .builder(worker)
+        .builder(builder)
         .dispatcher(dispatcher)
-        .register(Body.executor(definition, WorkerFixture.succeeding()));
+        .register(Body.executor(contract, WorkerFixture.succeeding()));
   }
 
   private void setReadOnly(String value) {

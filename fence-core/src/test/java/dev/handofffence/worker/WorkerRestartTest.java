@@ -35,13 +35,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Proof 32: the server crashes and restarts under load; nothing is lost and nothing doubled. */
+/** Proof 32: no job is lost or duplicated when the server crashes and restarts under load. */
 @Timeout(300)
 class WorkerRestartTest {
 
-  private static final int WORKS = 300;
+  private static final int JOBS = 300;
   private static final int RESTARTS = 3;
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private static final WorkContract<String, String> SEND =
       Store.definition(
@@ -53,7 +53,7 @@ class WorkerRestartTest {
   private final PostgresServer server = PostgresServer.startDurable();
   private final DurableDatabase database = DurableDatabase.create(server);
 
-  /** Effects by provider key: a repeated call with a known key has none. */
+  /** Effects, deduplicated by provider key. */
   private final Map<String, String> effects = new ConcurrentHashMap<>();
 
   private final AtomicInteger calls = new AtomicInteger();
@@ -64,56 +64,56 @@ class WorkerRestartTest {
   }
 
   @Test
-  void workers_comeBackAndNothingIsLostOrDoubled() {
+  void serverRestart_losesAndDuplicatesNoJob() {
     ApplicationSchema.create(database);
-    List<Worker.Builder> workers = List.of(runtime(), runtime());
-    List<Worker> hosts = workers.stream().map(worker -> worker.start()).toList();
+    List<Worker.Builder> workers = List.of(newWorker(), newWorker());
+    List<Worker> started = workers.stream().map(builder -> builder.start()).toList();
     CompletableFuture<Void> load = Background.run(() -> enqueueAll());
 
     for (int restart = 1; restart <= RESTARTS; restart++) {
-      int share = restart * WORKS / (RESTARTS + 1);
+      int share = restart * JOBS / (RESTARTS + 1);
       WorkerFixture.until(() -> effects.size() >= share || load.isCompletedExceptionally());
       server.restart();
     }
 
     load.join();
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .until(
             () -> count("SELECT count(*) FROM durable.work_state WHERE state <> 'succeeded'") == 0);
-    // One host may have done the rest while the other was still between two tries to connect.
-    hosts.forEach(host -> WorkerFixture.until(() -> host.health().isHealthy()));
-    hosts.forEach(host -> assertThat(host.drain(WorkerFixture.PATIENCE)).isTrue());
-    assertThat(count("SELECT count(*) FROM durable.work")).isEqualTo(WORKS);
-    assertThat(effects).hasSize(WORKS);
-    assertThat(count("SELECT count(*) FROM app.ledger")).isEqualTo(WORKS);
+    // One worker may still be reconnecting.
+    started.forEach(worker -> WorkerFixture.until(() -> worker.health().isHealthy()));
+    started.forEach(worker -> assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue());
+    assertThat(count("SELECT count(*) FROM durable.work")).isEqualTo(JOBS);
+    assertThat(effects).hasSize(JOBS);
+    assertThat(count("SELECT count(*) FROM app.ledger")).isEqualTo(JOBS);
     assertThat(
             count(
                 "SELECT count(*) FROM durable.work WHERE work_id::text NOT IN (SELECT operation FROM app.ledger)"))
-        .as("Works never handed off")
+        .as("jobs never handed off")
         .isZero();
     assertThat(
             count(
                 "SELECT count(*) FROM (SELECT FROM durable.permit WHERE state = 'applied' GROUP BY scope_key, work_id HAVING count(*) > 1) AS twice"))
-        .as("Works that succeeded twice")
+        .as("jobs that succeeded twice")
         .isZero();
     assertThat(calls.get())
         .as("calls of the provider, without a permit for each")
         .isLessThanOrEqualTo(count("SELECT count(*) FROM durable.permit"));
   }
 
-  /** Repeats a command whose outcome it does not know, as an application does. */
+  /** Retries each enqueue until it succeeds, as an application would. */
   private void enqueueAll() {
-    Enqueuer acceptance =
+    Enqueuer enqueuer =
         new Enqueuer(database.store(), database.runtime(), EnqueueLimits.standard(), true);
-    List<Integer> left = new ArrayList<>(IntStream.range(0, WORKS).boxed().toList());
+    List<Integer> left = new ArrayList<>(IntStream.range(0, JOBS).boxed().toList());
     while (!left.isEmpty()) {
       try {
-        acceptance.enqueue(request(left.get(0))).orElseThrow();
+        enqueuer.enqueue(request(left.get(0))).orElseThrow();
         left.remove(0);
       } catch (FenceException | DataAccessException e) {
-        LockSupport.parkNanos(10_000_000); // the server is away; the same command again
+        LockSupport.parkNanos(10_000_000); // the server is down
       }
     }
   }
@@ -122,14 +122,14 @@ class WorkerRestartTest {
     return new Request("tenant-" + number % 5, SEND.request("key-" + number, "a note"));
   }
 
-  private Worker.Builder runtime() {
+  private Worker.Builder newWorker() {
     return Worker.builder(WorkQueue.of(database.runtime()))
         .dispatcher(database.dispatcher())
         .concurrency(4)
         .register(Body.executor(SEND, this::execute));
   }
 
-  /** Hands off in a transaction of its own, and sends only what it knows to be committed. */
+  /** Sends only after the handoff transaction has committed. */
   private WorkExit<String> execute(WorkContext<String, String> work) {
     String key = work.providerKey().toString();
     try (Connection transaction = database.runtime().getConnection()) {
@@ -148,7 +148,7 @@ class WorkerRestartTest {
     return WorkExit.succeeded("sent");
   }
 
-  /** What an earlier attempt prepared is prepared again: the provider knows its key. */
+  /** Repeating the handoff is safe, because the provider deduplicates by key. */
   private static boolean prepare(Connection transaction, String key) throws SQLException {
     ApplicationSchema.record(transaction, key);
     return true;
@@ -159,9 +159,9 @@ class WorkerRestartTest {
     effects.putIfAbsent(key, "done");
   }
 
-  private int count(String question) {
+  private int count(String query) {
     try {
-      return Integer.parseInt(database.queryValue(question));
+      return Integer.parseInt(database.queryValue(query));
     } catch (IllegalStateException e) {
       return -1; // the server is still starting
     }

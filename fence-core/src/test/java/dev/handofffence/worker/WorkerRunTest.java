@@ -13,12 +13,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A host runs Work as long as it lives, and no attempt holds up others. */
+/** A background worker with the default settings. */
 @Timeout(300)
 class WorkerRunTest {
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @AfterEach
   void close() {
@@ -26,63 +26,63 @@ class WorkerRunTest {
   }
 
   @Test
-  void host_runsWhatWasAcceptedBeforeAndWhatComesLater() {
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
-    UUID before = store.enqueue(definition);
+  void worker_runsExistingAndNewJobs() {
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
+    UUID before = store.enqueue(contract);
 
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       WorkerFixture.untilSucceeded(store, before);
-      List<UUID> later = IntStream.range(0, 50).mapToObj(i -> store.enqueue(definition)).toList();
+      List<UUID> later = IntStream.range(0, 50).mapToObj(i -> store.enqueue(contract)).toList();
       later.forEach(work -> WorkerFixture.untilSucceeded(store, work));
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
   @Test
-  void host_triesAgainWhenARetryIsDue() {
-    Worker.Builder worker =
+  void worker_triesAgainWhenARetryIsDue() {
+    Worker.Builder builder =
         store.worker(
-            definition,
+            contract,
             work ->
                 work.attempt() < 3
                     ? WorkExit.retryBeforeEffect("busy")
                     : WorkExit.succeeded("sent"));
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
 
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       WorkerFixture.untilSucceeded(store, work);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
     assertThat(store.history(work)).contains("no_effect:busy");
   }
 
   @Test
-  void slowAttempt_doesNotHoldUpOthers() {
+  void slowAttempt_doesNotBlockOthers() {
     WorkerFixture.Held held = new WorkerFixture.Held();
     WorkContract<String, String> slow = WorkerFixture.keyed();
-    Worker.Builder worker =
+    Worker.Builder builder =
         store
             .builder()
-            .register(Body.executor(definition, WorkerFixture.succeeding()))
+            .register(Body.executor(contract, WorkerFixture.succeeding()))
             .register(Body.executor(slow, held.executors()));
     UUID running = store.enqueue(slow);
 
-    try (Worker host = worker.start()) {
+    try (Worker worker = builder.start()) {
       WorkerFixture.until(() -> held.running.getCount() == 0);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
-      WorkerFixture.until(() -> host.health().running() == 1); // its attempt ends after its row
-      held.mayEnd.countDown();
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+      WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
+      held.mayFinish.countDown();
       WorkerFixture.untilSucceeded(store, running);
-      WorkerFixture.until(() -> host.health().running() == 0);
+      WorkerFixture.until(() -> worker.health().running() == 0);
     }
   }
 
   @Test
   void builderThatStartsTwice_makesTwoWorkers() {
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker first = worker.start();
-        Worker second = worker.start()) {
+    try (Worker first = builder.start();
+        Worker second = builder.start()) {
       WorkerFixture.untilState(first, WorkerHealth.State.HEALTHY);
       WorkerFixture.untilState(second, WorkerHealth.State.HEALTHY);
     }

@@ -14,21 +14,21 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Ways to stop a host, none of which can hang. */
+/** Draining and closing a worker always return. */
 @Timeout(300)
 class WorkerStopTest {
 
   private static final Duration SHORT = Duration.ofMillis(100);
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
   private final WorkerFixture.Held held = new WorkerFixture.Held();
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
 
   @AfterEach
   void close() {
-    held.mayEnd.countDown();
+    held.mayFinish.countDown();
     connections.open();
     WorkerFixture.until(
         () ->
@@ -39,18 +39,18 @@ class WorkerStopTest {
   }
 
   @Test
-  void drain_letsRunningAttemptsEndAndTakesNoMore() {
-    Worker.Builder worker = runtime();
-    UUID running = store.enqueue(definition);
-    Worker host = startRunning(worker);
+  void drain_stopsClaimingAndWaitsForAttempts() {
+    Worker.Builder builder = newWorker();
+    UUID running = store.enqueue(contract);
+    Worker worker = startRunning(builder);
 
-    assertThat(host.drain(SHORT)).isFalse();
-    assertThat(host.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
-    UUID late = store.enqueue(definition);
-    held.mayEnd.countDown();
+    assertThat(worker.drain(SHORT)).isFalse();
+    assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
+    UUID late = store.enqueue(contract);
+    held.mayFinish.countDown();
 
-    assertThat(host.drain(WorkerFixture.PATIENCE)).isTrue();
-    assertStopped(host);
+    assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
+    assertStopped(worker);
     assertThat(store.state(running)).isEqualTo("succeeded");
     assertThat(store.state(late)).isEqualTo("ready");
     WorkerFixture.until(
@@ -60,61 +60,61 @@ class WorkerStopTest {
   }
 
   @Test
-  void stopNow_firesTheTokens() {
-    Worker.Builder worker = runtime();
-    UUID work = store.enqueue(definition);
-    Worker host =
-        startRunning(worker.drainTimeout(Duration.ZERO).stopTimeout(WorkerFixture.PATIENCE));
+  void close_cancelsTokens() {
+    Worker.Builder builder = newWorker();
+    UUID work = store.enqueue(contract);
+    Worker worker =
+        startRunning(builder.drainTimeout(Duration.ZERO).stopTimeout(WorkerFixture.TIMEOUT));
 
-    assertThat(WorkerFixture.closesCleanly(host)).isTrue();
+    assertThat(WorkerFixture.closesCleanly(worker)).isTrue();
 
     assertThat(store.history(work)).endsWith("no_effect:stopped");
-    assertStopped(host);
+    assertStopped(worker);
   }
 
   @Test
-  void stopNow_abandonsAnAttemptThatIsDeafToItsToken() {
-    Worker.Builder worker =
-        store.builder().register(Body.executor(definition, held.deafExecutors()));
-    UUID work = store.enqueue(definition);
-    Worker host = startRunning(worker.drainTimeout(Duration.ZERO).stopTimeout(SHORT));
+  void close_abandonsAnAttemptThatIgnoresCancellation() {
+    Worker.Builder builder =
+        store.builder().register(Body.executor(contract, held.ignoringCancellation()));
+    UUID work = store.enqueue(contract);
+    Worker worker = startRunning(builder.drainTimeout(Duration.ZERO).stopTimeout(SHORT));
 
-    assertThat(WorkerFixture.closesCleanly(host)).isFalse();
+    assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
 
-    WorkerFixture.untilState(host, WorkerHealth.State.STOPPED);
-    assertThat(host.health().running()).isEqualTo(1);
-    held.mayEnd.countDown();
-    assertThat(store.state(work)).isEqualTo("leased"); // until its lease ends
+    WorkerFixture.untilState(worker, WorkerHealth.State.STOPPED);
+    assertThat(worker.health().running()).isEqualTo(1);
+    held.mayFinish.countDown();
+    assertThat(store.state(work)).isEqualTo("leased"); // until its lease expires
   }
 
   @Test
-  void close_drainsFirstAndThenStopsNow() {
-    Worker.Builder worker = runtime();
-    UUID work = store.enqueue(definition);
-    Worker host = WorkerFixture.quick(worker).drainTimeout(SHORT).start();
+  void close_drainsThenCancels() {
+    Worker.Builder builder = newWorker();
+    UUID work = store.enqueue(contract);
+    Worker worker = WorkerFixture.quick(builder).drainTimeout(SHORT).start();
     WorkerFixture.until(() -> held.running.getCount() == 0);
 
-    host.close();
-    host.close();
+    worker.close();
+    worker.close();
 
     assertThat(store.history(work)).endsWith("no_effect:stopped");
-    assertStopped(host);
+    assertStopped(worker);
   }
 
   @Test
-  void close_keepsAnInterruptAndIsNotCutShortByIt() {
-    Worker.Builder worker = runtime();
-    UUID work = store.enqueue(definition);
-    Worker host = startRunning(worker.drainTimeout(WorkerFixture.PATIENCE));
+  void close_isUninterruptibleAndPreservesTheFlag() {
+    Worker.Builder builder = newWorker();
+    UUID work = store.enqueue(contract);
+    Worker worker = startRunning(builder.drainTimeout(WorkerFixture.TIMEOUT));
     CompletableFuture<Boolean> interrupted =
         Background.supply(
             () -> {
               Thread.currentThread().interrupt();
-              host.close();
+              worker.close();
               return Thread.interrupted();
             });
-    WorkerFixture.untilState(host, WorkerHealth.State.DRAINING);
-    held.mayEnd.countDown();
+    WorkerFixture.untilState(worker, WorkerHealth.State.DRAINING);
+    held.mayFinish.countDown();
 
     assertThat(interrupted.join()).isTrue();
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -123,51 +123,50 @@ class WorkerStopTest {
   @Test
   void close_doesNotWaitForADataSourceThatHangs() {
     connections.hold();
-    Worker host =
-        WorkerFixture.quick(runtime()).drainTimeout(SHORT).stopTimeout(Duration.ZERO).start();
+    Worker worker =
+        WorkerFixture.quick(newWorker()).drainTimeout(SHORT).stopTimeout(Duration.ZERO).start();
 
-    host.close(); // the timeout of the test is the assertion
+    worker.close(); // the test times out if this blocks
 
-    assertThat(host.health().state()).isNotEqualTo(WorkerHealth.State.HEALTHY);
+    assertThat(worker.health().state()).isNotEqualTo(WorkerHealth.State.HEALTHY);
     connections.open();
-    WorkerFixture.untilState(host, WorkerHealth.State.STOPPED);
+    WorkerFixture.untilState(worker, WorkerHealth.State.STOPPED);
   }
 
-  /** It once took as long as the pool let its callers wait. */
   @Test
-  void close_ofAnIdleHost_doesNotWaitForItsPool() {
-    Worker host =
-        WorkerFixture.quick(runtime())
+  void close_ofAnIdleWorker_doesNotWaitForItsPool() {
+    Worker worker =
+        WorkerFixture.quick(newWorker())
             .drainTimeout(Duration.ofHours(1))
             .stopTimeout(Duration.ofHours(1))
             .start();
-    WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+    WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     connections.hold();
     WorkerFixture.killSessions(store);
-    WorkerFixture.until(() -> !host.health().isHealthy());
+    WorkerFixture.until(() -> !worker.health().isHealthy());
 
-    host.close(); // the timeout of the test is the assertion
+    worker.close(); // the test times out if this blocks
 
-    assertThat(host.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
+    assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
   }
 
   @Test
-  void drainRequestInTheTable_stopsClaimingUntilItIsTakenBack() {
-    Worker.Builder worker =
-        store.builder().register(Body.executor(definition, WorkerFixture.succeeding()));
-    try (Worker host = WorkerFixture.quick(worker).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+  void drainRequest_stopsClaimingUntilCleared() {
+    Worker.Builder builder =
+        store.builder().register(Body.executor(contract, WorkerFixture.succeeding()));
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       store.database.execute("UPDATE durable.worker SET drain_requested_at = clock_timestamp()");
-      WorkerFixture.untilState(host, WorkerHealth.State.DRAINING);
-      UUID work = store.enqueue(definition);
+      WorkerFixture.untilState(worker, WorkerHealth.State.DRAINING);
+      UUID work = store.enqueue(contract);
       String heartbeat = heartbeat();
-      WorkerFixture.until(() -> !heartbeat().equals(heartbeat)); // it lives, and has looked again
+      WorkerFixture.until(() -> !heartbeat().equals(heartbeat));
       assertThat(store.state(work)).isEqualTo("ready");
 
       store.database.execute("UPDATE durable.worker SET drain_requested_at = NULL");
 
       WorkerFixture.untilSucceeded(store, work);
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
@@ -175,19 +174,19 @@ class WorkerStopTest {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
-  private Worker.Builder runtime() {
-    return store.builder(connections).register(Body.executor(definition, held.executors()));
+  private Worker.Builder newWorker() {
+    return store.builder(connections).register(Body.executor(contract, held.executors()));
   }
 
-  private Worker startRunning(Worker.Builder worker) {
-    Worker host = worker.start();
+  private Worker startRunning(Worker.Builder builder) {
+    Worker worker = builder.start();
     WorkerFixture.until(() -> held.running.getCount() == 0);
-    return host;
+    return worker;
   }
 
-  private static void assertStopped(Worker host) {
-    assertThat(host.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
-    assertThat(host.health().problem()).isEmpty();
-    assertThat(host.health().running()).isZero();
+  private static void assertStopped(Worker worker) {
+    assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
+    assertThat(worker.health().problem()).isEmpty();
+    assertThat(worker.health().running()).isZero();
   }
 }

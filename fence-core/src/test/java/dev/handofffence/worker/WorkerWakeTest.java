@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
-/** Proof 33: notifications shorten the wait and are needed for nothing. */
+/** Proof 33: notifications reduce latency but are not required for correctness. */
 @Timeout(300)
 class WorkerWakeTest {
 
@@ -27,7 +27,7 @@ class WorkerWakeTest {
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND btrim(query, E'\\n') = 'LISTEN durable_work'";
 
   private final Store store = new Store();
-  private final WorkContract<String, String> definition = WorkerFixture.keyed();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @AfterEach
   void close() {
@@ -35,59 +35,59 @@ class WorkerWakeTest {
   }
 
   @Test
-  void notification_wakesAHostThatWouldNotLookForAnHour() {
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+  void notification_wakesAnIdleWorker() {
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker host = WorkerFixture.hourly(worker).start()) {
+    try (Worker worker = WorkerFixture.hourly(builder).start()) {
       for (int i = 0; i < 3; i++) {
         WorkerFixture.untilIdle(store);
-        WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+        WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       }
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
-  /** No notification tells a worker what its own attempts leave for later. */
+  /** Scheduling a retry sends no notification. */
   @Test
-  void workThatIsTriedAgain_isFoundByAHostThatWouldNotLookForAnHour() {
+  void retry_wakesAnIdleWorker() {
     AtomicInteger attempts = new AtomicInteger();
-    Worker.Builder worker =
+    Worker.Builder builder =
         store.worker(
-            definition,
+            contract,
             work ->
                 attempts.incrementAndGet() < 3
                     ? WorkExit.retryBeforeEffect("later")
                     : WorkExit.succeeded("sent"));
-    try (Worker host = WorkerFixture.hourly(worker).start()) {
+    try (Worker worker = WorkerFixture.hourly(builder).start()) {
       WorkerFixture.untilIdle(store);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
   @Test
   void notification_comesFromTheCallersCommit() throws SQLException {
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker host = WorkerFixture.hourly(worker).start();
+    try (Worker worker = WorkerFixture.hourly(builder).start();
         Connection caller = store.database.runtime().getConnection()) {
       WorkerFixture.untilIdle(store);
       caller.setAutoCommit(false);
-      Enqueued accepted =
-          store.enqueuer().enqueue(caller, Store.request(definition, Store.SCOPE)).orElseThrow();
+      Enqueued enqueued =
+          store.enqueuer().enqueue(caller, Store.request(contract, Store.SCOPE)).orElseThrow();
       caller.commit();
 
-      WorkerFixture.untilSucceeded(store, accepted.workId());
-      WorkerFixture.untilHealthy(host);
+      WorkerFixture.untilSucceeded(store, enqueued.workId());
+      WorkerFixture.untilHealthy(worker);
     }
   }
 
   @Test
-  void acceptance_notifiesOnlyAnIdleHostOfWhatIsDue() throws SQLException {
+  void enqueue_notifiesOnlyForDueJobsAndIdleWorkers() throws SQLException {
     try (Connection listener = store.database.superuser().getConnection()) {
       listener.createStatement().execute("LISTEN durable_work");
-      store.enqueue(definition);
-      assertThat(notifications(listener)).as("no host").isEmpty();
+      store.enqueue(contract);
+      assertThat(notifications(listener)).as("no worker").isEmpty();
 
       store.database.execute(
           """
@@ -95,14 +95,14 @@ class WorkerWakeTest {
           VALUES (gen_random_uuid(), 'gone', gen_random_uuid(), now() - interval '1 second'),
                  (gen_random_uuid(), 'busy', gen_random_uuid(), NULL)
           """);
-      store.enqueue(definition);
-      assertThat(notifications(listener)).as("no idle host").isEmpty();
+      store.enqueue(contract);
+      assertThat(notifications(listener)).as("no idle worker").isEmpty();
 
       store.database.execute("UPDATE durable.worker SET idle_until = now() + interval '1 hour'");
-      store.enqueue(Store.SCOPE, definition, request -> request.delay(Duration.ofHours(1)));
+      store.enqueue(Store.SCOPE, contract, request -> request.delay(Duration.ofHours(1)));
       assertThat(notifications(listener)).as("not due").isEmpty();
 
-      store.enqueue(definition);
+      store.enqueue(contract);
       assertThat(notifications(listener))
           .extracting(PGNotification::getParameter)
           .containsExactly("");
@@ -110,41 +110,41 @@ class WorkerWakeTest {
   }
 
   @Test
-  void hostThatHasLostItsListener_takesNothingUntilItHasOneAgain() {
+  void lostListenConnection_pausesClaiming() {
     GatedConnections connections =
-        new GatedConnections(store.database.runtime(), name -> name.contains("presence"));
-    Worker.Builder worker =
-        store.builder(connections).register(Body.executor(definition, WorkerFixture.succeeding()));
+        new GatedConnections(store.database.runtime(), name -> name.contains("heartbeat"));
+    Worker.Builder builder =
+        store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
 
-    try (Worker host = WorkerFixture.quick(worker).start()) {
+    try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
-      UUID work = store.enqueue(definition);
+      UUID work = store.enqueue(contract);
       assertThat(store.state(work)).isEqualTo("ready");
 
       connections.open();
       WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
       WorkerFixture.untilSucceeded(store, work);
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     }
   }
 
   @Test
-  void lostListener_doesNotLoseWhatWasAcceptedMeanwhile() {
+  void jobEnqueuedWhileNotListening_isFoundAfterReconnect() {
     GatedConnections connections =
-        new GatedConnections(store.database.runtime(), name -> name.contains("presence"));
-    Worker.Builder worker =
-        store.builder(connections).register(Body.executor(definition, WorkerFixture.succeeding()));
+        new GatedConnections(store.database.runtime(), name -> name.contains("heartbeat"));
+    Worker.Builder builder =
+        store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
 
-    try (Worker host = WorkerFixture.hourly(worker).start()) {
+    try (Worker worker = WorkerFixture.hourly(builder).start()) {
       WorkerFixture.untilIdle(store);
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
-      WorkerFixture.untilState(host, WorkerHealth.State.UNAVAILABLE);
-      UUID work = store.enqueue(definition);
+      WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
+      UUID work = store.enqueue(contract);
       connections.open();
 
       WorkerFixture.untilSucceeded(store, work);
@@ -152,19 +152,19 @@ class WorkerWakeTest {
   }
 
   @Test
-  void hostThatDoesNotListen_polls() {
-    Worker.Builder worker = store.worker(definition, WorkerFixture.succeeding());
+  void workerWithoutNotifications_polls() {
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker host = WorkerFixture.quick(worker).useNotifications(false).start()) {
-      WorkerFixture.untilState(host, WorkerHealth.State.HEALTHY);
-      WorkerFixture.untilSucceeded(store, store.enqueue(definition));
+    try (Worker worker = WorkerFixture.quick(builder).useNotifications(false).start()) {
+      WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
+      WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       assertThat(store.database.queryValue(LISTENERS)).isEqualTo("0");
       assertThat(store.database.queryValue("SELECT count(idle_until) FROM durable.worker"))
           .isEqualTo("0");
     }
   }
 
-  /** Again when it is just reporting: its session shows another statement then. */
+  /** Retries, because the session shows a different query during a heartbeat. */
   private void killListener() {
     WorkerFixture.until(
         () ->
@@ -174,7 +174,7 @@ class WorkerWakeTest {
   }
 
   private static PGNotification[] notifications(Connection listener) throws SQLException {
-    listener.createStatement().execute("SELECT 1"); // what has been sent comes with the answer
+    listener.createStatement().execute("SELECT 1"); // receives pending notifications
     return listener.unwrap(PGConnection.class).getNotifications();
   }
 }

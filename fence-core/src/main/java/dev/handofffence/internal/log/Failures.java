@@ -5,34 +5,34 @@ import java.sql.SQLException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Names failures in logs without their messages, which may carry anything. */
+/** Describes exceptions for the log. Omits their messages, which may contain application data. */
 public final class Failures {
 
-  /** Causes can go in circles. */
-  private static final int DEEPEST_CAUSE = 20;
+  /** Cause chains can be cyclic. */
+  private static final int MAX_CAUSE_DEPTH = 20;
 
-  /** An application's exception can carry any text where the driver's has its state. */
+  /** An application can put arbitrary text in the SQLSTATE of its own exceptions. */
   private static final Pattern SQL_STATE = Pattern.compile("[0-9A-Z]{5}");
 
-  /** The error before it, which the driver keeps as its cause, says more. */
+  /** "Transaction is aborted". The driver attaches the original error as the cause. */
   private static final String ABORTED = ", SQLSTATE 25P02";
 
   private Failures() {}
 
   /**
-   * Returns the class, and the first code of ours and SQLSTATE among the failure's causes. Never
-   * throws: the caller has something more important to do next.
+   * Returns the class name, plus the first problem code and SQLSTATE in the cause chain. Never
+   * throws.
    */
   public static String describe(Throwable failure) {
     String type = informative(failure).getClass().getName();
     try {
       return type + codes(failure);
-    } catch (Throwable e) { // an exception's methods are code of the application's
+    } catch (Throwable e) { // an application exception can override getCause()
       return type;
     }
   }
 
-  /** Of an exception that says no more than its code, the cause is named. */
+  /** Unwraps a plain FenceException, whose class name adds nothing to its code. */
   private static Throwable informative(Throwable failure) {
     Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
     return cause == null ? failure : cause;
@@ -45,7 +45,7 @@ public final class Failures {
 
   private static Stream<Throwable> causes(Throwable failure) {
     return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-        .limit(DEEPEST_CAUSE);
+        .limit(MAX_CAUSE_DEPTH);
   }
 
   private static Stream<String> states(Throwable failure) {

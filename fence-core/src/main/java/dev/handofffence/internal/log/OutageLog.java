@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.slf4j.Logger;
 
 /**
- * Warns of something that goes on failing: when it begins, once a minute meanwhile, soon when the
- * reason changes, and when it has ended. Thread-safe.
+ * Logs a recurring failure when it starts, then once a minute (after 5 seconds if the reason
+ * changes), and on recovery. Thread-safe.
  */
 public final class OutageLog {
 
@@ -20,22 +20,16 @@ public final class OutageLog {
   private long warnedAt;
   private int failures;
 
-  /**
-   * Nothing is failing yet.
-   *
-   * @param subject what fails, as the beginning of a sentence, such as {@code "Renewing leases"}
-   */
+  /** Creates a log for one operation, such as "Renewing leases". */
   public OutageLog(Logger log, String subject) {
     this.log = log;
     this.subject = subject;
   }
 
   /**
-   * Takes note of a failure.
-   *
-   * @param why a fixed text, code or SQLSTATE; never the text of a server
+   * Records a failure. The reason must be a constant, a code or a SQLSTATE, never a server message.
    */
-  public synchronized void failed(String why) {
+  public synchronized void failed(String reason) {
     long now = System.nanoTime();
     if (!failing) {
       failing = true;
@@ -43,23 +37,22 @@ public final class OutageLog {
       failures = 0;
     }
     failures++;
-    if (failures == 1 || isWorthRepeating(why, now - warnedAt)) {
-      log.warn("{} fails: {} (failure {})", subject, why, failures);
-      warned = why;
+    if (failures == 1 || isWorthRepeating(reason, now - warnedAt)) {
+      log.warn("{} failed: {} (failure {})", subject, reason, failures);
+      warned = reason;
       warnedAt = now;
     }
   }
 
-  /** Takes note that it works. */
   public synchronized void succeeded() {
     if (failing) {
       Duration outage = Duration.ofNanos(System.nanoTime() - startedAt);
-      log.info("{} works again after {} and {} failures", subject, outage, failures);
+      log.info("{} recovered after {} and {} failures", subject, outage, failures);
       failing = false;
     }
   }
 
-  private boolean isWorthRepeating(String why, long sinceWarning) {
-    return sinceWarning >= (why.equals(warned) ? REPEAT_NANOS : CHANGE_NANOS);
+  private boolean isWorthRepeating(String reason, long sinceWarning) {
+    return sinceWarning >= (reason.equals(warned) ? REPEAT_NANOS : CHANGE_NANOS);
   }
 }

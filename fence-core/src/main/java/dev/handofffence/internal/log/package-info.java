@@ -1,4 +1,4 @@
-/** How the library warns without flooding a log. */
+/** Rate-limited logging that omits application data. */
 @NullMarked
 package dev.handofffence.internal.log;
 

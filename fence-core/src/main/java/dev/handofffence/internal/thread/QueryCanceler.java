@@ -3,16 +3,16 @@ package dev.handofffence.internal.thread;
 import java.util.concurrent.Executor;
 
 /**
- * Delivers cancel requests: each on a daemon thread of its own, because the thread that cancels a
- * token must not wait for a database, and cancels are rare.
+ * Sends each query cancel request on a new daemon thread, so that canceling a token never blocks on
+ * the database. Requests are too rare to need a pool.
  */
 public enum QueryCanceler implements Executor {
   INSTANCE;
 
   @Override
   public void execute(Runnable delivery) {
-    Thread courier = new Thread(delivery, "durable-cancel");
-    courier.setDaemon(true);
-    courier.start();
+    Thread thread = new Thread(delivery, "handoff-fence-cancel");
+    thread.setDaemon(true);
+    thread.start();
   }
 }

@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** Starts the threads of the runtime. All are daemons: none keeps a finished program alive. */
+/** Creates daemon threads and provides uninterruptible waits. */
 public final class Threads {
 
   private static final long IDLE_SECONDS = 10;
 
   private Threads() {}
 
-  /** Starts one thread of the pump's own, a platform thread: it must run when others are busy. */
+  /** Starts a platform thread, which is scheduled even when virtual threads occupy all carriers. */
   public static Thread start(String name, Runnable task) {
     Thread thread = new Thread(task, "handoff-fence-" + name);
     thread.setDaemon(true);
@@ -29,14 +29,10 @@ public final class Threads {
     return thread;
   }
 
-  /**
-   * Returns where application executors run: virtual threads where the JDK has them, otherwise
-   * platform threads, which end when idle. Starts none yet; how many there are is the caller's
-   * business.
-   */
+  /** Returns an unbounded executor: virtual threads if available, otherwise a cached pool. */
   public static Executor forExecutors() {
     try {
-      // The library is compiled for JDK 17, which cannot name the method.
+      // The library targets JDK 17, which lacks this method.
       return (ExecutorService)
           MethodHandles.publicLookup()
               .findStatic(
@@ -47,11 +43,11 @@ public final class Threads {
     } catch (NoSuchMethodException e) {
       return pool("executor");
     } catch (Throwable e) {
-      throw new IllegalStateException("The JDK has virtual threads but refused one", e);
+      throw new IllegalStateException("Failed to create a virtual thread executor", e);
     }
   }
 
-  /** Returns a pool of platform threads that end when idle. */
+  /** Returns an unbounded pool of platform threads that terminate when idle. */
   public static Executor pool(String name) {
     return new ThreadPoolExecutor(
         0,
@@ -63,22 +59,10 @@ public final class Threads {
   }
 
   /**
-   * Waits on a monitor that the caller holds, a millisecond at least. For the threads started here:
-   * no code interrupts them, so an interrupt only ends the wait.
+   * Waits once, for at least 1 ms, on a monitor that the caller holds. Preserves the interrupt
+   * flag.
    */
-  public static void await(Object monitor, long nanos) {
-    try {
-      TimeUnit.NANOSECONDS.timedWait(monitor, Math.max(1_000_000, nanos));
-    } catch (InterruptedException e) {
-      // The caller's loop looks at its state again.
-    }
-  }
-
-  /**
-   * Waits once on a monitor that the caller holds, on a thread that may be the application's: an
-   * interrupt does not shorten it and is kept for later.
-   */
-  public static void awaitThroughInterrupts(Object monitor, long nanos) {
+  public static void awaitUninterruptibly(Object monitor, long nanos) {
     long until = System.nanoTime() + nanos;
     boolean interrupted = false;
     boolean waits = true;
@@ -95,14 +79,14 @@ public final class Threads {
     }
   }
 
-  /** Lets others go on for a moment; an interrupt ends it and is kept. */
+  /** Parks the current thread. Returns early on interrupt, and preserves the flag. */
   public static void pause(Duration pause) {
     LockSupport.parkNanos(pause.toNanos());
   }
 
-  /** Waits for a latch, but no longer than this; keeps an interrupt of the caller for later. */
-  public static boolean await(CountDownLatch latch, Duration most) {
-    long until = System.nanoTime() + most.toNanos();
+  /** Waits uninterruptibly for a latch. Returns false on timeout. */
+  public static boolean await(CountDownLatch latch, Duration timeout) {
+    long until = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
     try {
       while (true) {
@@ -119,9 +103,9 @@ public final class Threads {
     }
   }
 
-  /** Waits until a thread has ended, but no longer than this; returns whether it has. */
-  public static boolean join(Thread thread, Duration most) {
-    long until = System.nanoTime() + most.toNanos();
+  /** Waits uninterruptibly for a thread to terminate. Returns false on timeout. */
+  public static boolean join(Thread thread, Duration timeout) {
+    long until = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
     while (thread.isAlive() && until - System.nanoTime() > 0) {
       try {
@@ -134,21 +118,6 @@ public final class Threads {
       Thread.currentThread().interrupt();
     }
     return !thread.isAlive();
-  }
-
-  /** Waits until a thread has ended; keeps an interrupt of the caller for later. */
-  public static void join(Thread thread) {
-    boolean interrupted = false;
-    while (thread.isAlive()) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private static ThreadFactory named(String name) {

@@ -1,4 +1,4 @@
-/** The only place where threads start. */
+/** Thread creation, waiting and backoff. */
 @NullMarked
 package dev.handofffence.internal.thread;
 

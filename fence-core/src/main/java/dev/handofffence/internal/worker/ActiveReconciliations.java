@@ -8,43 +8,36 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The suspended Works about which this process is asking reconcilers. Their places are their own,
- * so that a provider that does not answer takes none of an executor. A question gives its place
- * back when its time has passed, answered or not; its Work is not asked about again before the
- * reconciler has returned. Thread-safe.
+ * Tracks running reconciler calls. They have their own slots, so an unresponsive provider cannot
+ * starve executors. A call that times out frees its slot, but this worker does not reconcile that
+ * job again until the call returns. Thread-safe.
  */
 final class ActiveReconciliations {
 
   private static final int EXECUTORS_PER_RECONCILER = 4;
 
-  private final int places;
-  private final int mostOpen;
+  private final int slots;
+  private final int maxOpen;
 
-  /** When the time of each question has passed, by {@link System#nanoTime()}. */
+  /** The deadline of each call, by {@link System#nanoTime()}. */
   private final Map<UUID, Long> open = new HashMap<>();
 
-  /**
-   * Begins with no question.
-   *
-   * @param concurrency how many executors may run. A quarter of that many reconcilers may; when
-   *     this many more hang, none is asked any more
-   */
+  /** Allows one reconciler per four executors, plus up to {@code concurrency} stuck calls. */
   ActiveReconciliations(int concurrency) {
-    this.places = Math.max(1, concurrency / EXECUTORS_PER_RECONCILER);
-    this.mostOpen = places + concurrency;
+    this.slots = Math.max(1, concurrency / EXECUTORS_PER_RECONCILER);
+    this.maxOpen = slots + concurrency;
   }
 
   synchronized boolean isOpen(UUID work) {
     return open.containsKey(work);
   }
 
-  /** Tells of reconcilers that have not returned although their time has passed. */
-  synchronized Optional<HealthIssue> trouble() {
+  /** Returns an issue if any reconciler is still running after its timeout. */
+  synchronized Optional<HealthIssue> issue() {
     int stuck = stuck();
     return stuck == 0
         ? Optional.empty()
-        : Optional.of(
-            new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " reconcilers do not return"));
+        : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " reconcilers are stuck"));
   }
 
   private int stuck() {
@@ -52,16 +45,16 @@ final class ActiveReconciliations {
     return (int) open.values().stream().filter(endsAt -> endsAt - now <= 0).count();
   }
 
-  /** Returns how many more may be asked now; waits a moment when there is no place. */
-  synchronized int awaitPlaces(long nanos) {
+  /** Returns the number of free slots, waiting once if there is none. */
+  synchronized int awaitSlots(long nanos) {
     if (free() == 0) {
-      Threads.awaitThroughInterrupts(this, nanos);
+      Threads.awaitUninterruptibly(this, nanos);
     }
     return free();
   }
 
   private int free() {
-    return Math.max(0, Math.min(places - (open.size() - stuck()), mostOpen - open.size()));
+    return Math.max(0, Math.min(slots - (open.size() - stuck()), maxOpen - open.size()));
   }
 
   synchronized void begin(UUID work, long nanos) {

@@ -13,36 +13,35 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One claim of this process, from its take until its end is recorded: the Work, what is known of
- * its lease, the token of its executor, and in the end its report.
+ * The in-memory state of one attempt, from the claim until its outcome is recorded.
  *
- * <p>The database decides about leases. The local clock, read before the database was asked, only
- * says when to ask again and when to stop the executor. Thread-safe until it has ended; then it
- * belongs to the thread that records it.
+ * <p>The database decides whether a lease is valid. The local clock only schedules renewals and
+ * cancellation. Lease and start state are thread-safe; the outcome is handed to the {@link
+ * OutcomeWriter} thread when the attempt finishes.
  */
 final class Attempt {
 
-  /** A lease is renewed when less than this part of its duration is left. */
-  private static final double RENEWED_AT = 0.6;
+  /** A lease is renewed when less than this fraction of its duration remains. */
+  private static final double RENEWAL_THRESHOLD = 0.6;
 
-  /** Renewals that are due again at once, since a row was locked, wait this part of a lease. */
-  private static final double PAUSE = 0.05;
+  /** The minimum delay between renewals, as a fraction of the lease duration. */
+  private static final double MIN_RENEWAL_DELAY = 0.05;
 
-  /** The executor service has this part of a lease, also where the deadline cuts the lease. */
-  private static final int SHARE_TO_BEGIN = 3;
+  /** The thread pool must start an attempt within a third of the configured lease duration. */
+  private static final int START_TIMEOUT_DIVISOR = 3;
 
   private enum Start {
     WAITING,
     SUBMITTED,
-    BEGUN,
-    TAKEN_BACK
+    STARTED,
+    WITHDRAWN
   }
 
   private final ClaimedWork work;
   private final ContractRow terms;
   private final Registration<?, ?> contract;
   private final Engine engine;
-  private final long takenAt;
+  private final long claimedAt;
   private final CancellationSource cancellation = new CancellationSource();
   private final CancellationSource timeout = new CancellationSource();
   private final AtomicReference<Start> start = new AtomicReference<>(Start.WAITING);
@@ -53,31 +52,30 @@ final class Attempt {
   private volatile boolean running;
   private volatile boolean called;
   private boolean closed;
-  private boolean toldLoss;
+  private boolean lossReported;
 
   private Exit exit = Exit.UNKNOWN;
   private @Nullable String code = "executor_exception";
   private byte @Nullable [] result;
 
   /**
-   * Begins with the lease that the take was granted.
+   * Creates an attempt for a new claim.
    *
-   * @param terms what the Work was accepted with
-   * @param engine answers for the claim
-   * @param takenAt {@link System#nanoTime()} before the database was asked
+   * @param terms the contract settings stored when the job was enqueued
+   * @param claimedAt {@link System#nanoTime()} before the claim query was sent
    */
   Attempt(
       ClaimedWork work,
       ContractRow terms,
       Registration<?, ?> contract,
       Engine engine,
-      long takenAt) {
+      long claimedAt) {
     this.work = work;
     this.terms = terms;
     this.contract = contract;
     this.engine = engine;
-    this.takenAt = takenAt;
-    extend(takenAt, work.leaseNanos());
+    this.claimedAt = claimedAt;
+    extend(claimedAt, work.leaseNanos());
   }
 
   ClaimedWork work() {
@@ -108,45 +106,47 @@ final class Attempt {
     return cancellation.token();
   }
 
-  /** Fires when the lease has ended: the result of the executor is no longer awaited. */
+  /** Returns a token that is canceled when the lease is lost. */
   CancellationToken timeout() {
     return timeout.token();
   }
 
-  /** Stops the executor, as far as it listens; runs the application's reactions on this thread. */
+  /** Cancels the executor's token. Application callbacks run on the calling thread. */
   void cancel() {
     if (lost) {
-      timeout.cancel(); // first: the application's reactions may throw or block
+      timeout.cancel(); // first, because application callbacks may throw or block
     }
     cancellation.cancel();
   }
 
-  long nanosSinceTake() {
-    return nanosSinceTake(System.nanoTime());
+  long nanosSinceClaim() {
+    return nanosSinceClaim(System.nanoTime());
   }
 
-  /** Returns how long the Work has waited since its take was asked for. */
-  long nanosSinceTake(long now) {
-    return now - takenAt;
+  long nanosSinceClaim(long now) {
+    return now - claimedAt;
   }
 
-  /** Takes note of what is left of the lease, counted from before the question. */
-  void extend(long askedAt, long remainingNanos) {
+  /** Updates the lease. Counting from before the query keeps the local expiry conservative. */
+  void extend(long sentAt, long remainingNanos) {
     double duration = terms.leaseDuration().toNanos();
-    leaseEndsAt = askedAt + remainingNanos;
-    renewAt = askedAt + (long) Math.max(remainingNanos - RENEWED_AT * duration, PAUSE * duration);
+    leaseEndsAt = sentAt + remainingNanos;
+    renewAt =
+        sentAt
+            + (long)
+                Math.max(
+                    remainingNanos - RENEWAL_THRESHOLD * duration, MIN_RENEWAL_DELAY * duration);
   }
 
-  /** Takes note that the lease has ended. */
-  void lose() {
+  void markLeaseLost() {
     lost = true;
   }
 
-  /** Whether the end of the lease is to be told: once, and only while the executor runs. */
-  synchronized boolean tellsLoss() {
-    boolean isNews = running && !toldLoss;
-    toldLoss |= isNews;
-    return isNews;
+  /** Returns true at most once, and only while the executor is running. */
+  synchronized boolean shouldReportLoss() {
+    boolean changed = running && !lossReported;
+    lossReported |= changed;
+    return changed;
   }
 
   long leaseEndsAt() {
@@ -157,38 +157,35 @@ final class Attempt {
     return renewAt;
   }
 
-  /** Whether the lease lives, by the local clock: it never outlives that of the database. */
+  /** Whether the lease is valid by the local clock. */
   boolean hasLease(long now) {
     return !lost && leaseEndsAt - now > 0;
   }
 
-  /** Whether the executor service should have begun it by now. */
-  boolean shouldHaveBegun(long now) {
-    return nanosSinceTake(now) > terms.leaseDuration().toNanos() / SHARE_TO_BEGIN;
+  boolean isStartOverdue(long now) {
+    return nanosSinceClaim(now) > terms.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
   }
 
-  /** Takes note that the executor service has it. */
   void submitted() {
     start.set(Start.SUBMITTED);
   }
 
-  /** Decides who ends the attempt: true for one caller only. */
+  /** Takes responsibility for finishing the attempt. Succeeds for only one caller. */
   boolean begin() {
-    return start.compareAndSet(Start.SUBMITTED, Start.BEGUN);
+    return start.compareAndSet(Start.SUBMITTED, Start.STARTED);
   }
 
-  /** Ends an attempt that its executor service has not begun; it keeps its place there. */
-  boolean takeBack() {
-    return start.compareAndSet(Start.SUBMITTED, Start.TAKEN_BACK);
+  /** Withdraws an attempt that the thread pool has not started. Its slot stays occupied. */
+  boolean withdraw() {
+    return start.compareAndSet(Start.SUBMITTED, Start.WITHDRAWN);
   }
 
-  /** Whether it was taken back and the executor service has come to it after all. */
-  boolean comesTooLate() {
-    return start.compareAndSet(Start.TAKEN_BACK, Start.BEGUN);
+  /** Returns true, once, when the thread pool reaches a withdrawn attempt. */
+  boolean acknowledgeWithdrawal() {
+    return start.compareAndSet(Start.WITHDRAWN, Start.STARTED);
   }
 
-  /** Whether the executor was called. */
-  boolean hasBegun() {
+  boolean wasCalled() {
     return called;
   }
 
@@ -200,39 +197,39 @@ final class Attempt {
     return code;
   }
 
-  /** Whether it keeps its place: code of the application runs for it, or has yet to return. */
+  /** Whether the attempt occupies a slot: it is executing, or withdrawn but still queued. */
   boolean isRunning() {
-    return running || start.get() == Start.TAKEN_BACK;
+    return running || start.get() == Start.WITHDRAWN;
   }
 
   void running(boolean value) {
     running = value;
   }
 
-  /** Decides what is reported. Until then it is an unknown outcome. */
-  void ends(Exit how, @Nullable String why, byte @Nullable [] value) {
-    exit = how;
-    code = why;
+  /** Sets the outcome to record. The default is ambiguous. */
+  void setOutcome(Exit newExit, @Nullable String reason, byte @Nullable [] value) {
+    exit = newExit;
+    code = reason;
     result = value;
   }
 
-  /** Counts the end of the attempt: true for the first caller only. */
+  /** Returns true for the first caller only. */
   synchronized boolean close() {
     boolean isFirst = !closed;
     closed = true;
     return isFirst;
   }
 
-  AttemptOutcome report() {
+  AttemptOutcome outcome() {
     return new AttemptOutcome(claim(), exit, code, result);
   }
 
-  /** Whether losing the report with the process would cost a decision and not just a repetition. */
+  /** Whether losing the outcome in a crash would suspend the job instead of retrying it. */
   boolean isUrgent() {
     return !mayBeRepeated(terms);
   }
 
-  /** Whether another attempt with the same provider key does no harm. */
+  /** Whether another attempt with the same provider key is safe. */
   static boolean mayBeRepeated(ContractRow terms) {
     return terms.providerSafety() == ProviderSafety.IDEMPOTENT
         || terms.providerSafety() == ProviderSafety.PROVIDER_KEYED;

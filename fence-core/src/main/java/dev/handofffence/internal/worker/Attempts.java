@@ -18,72 +18,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The attempts of one runtime that have not ended, and the places in which their executors run.
- * Attempts that may be repeated can wait a moment for a place. Thread-safe.
+ * Assigns attempts to executor slots. Attempts that are safe to repeat can be prefetched and wait
+ * briefly for a slot. Thread-safe.
  */
 final class Attempts {
 
   private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
 
-  private static final int MOST_AHEAD_PER_PLACE = 10;
+  private static final int MAX_PREFETCH_PER_SLOT = 10;
 
-  /** An attempt that has waited longer than this, or a tenth of its lease, is handed back. */
-  private static final long LONGEST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  /**
+   * A prefetched claim is released after this time or a tenth of its lease, whichever is shorter.
+   */
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** As many attempts wait as are likely to begin within this time. */
-  private static final long AHEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  /** The worker prefetches as many attempts as it expects to start within this time. */
+  private static final long PREFETCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final int SHARE_OF_THE_LAST = 8;
+  private static final int SMOOTHING_DIVISOR = 8;
 
-  private final int places;
+  private final int slots;
   private final Executor executor;
   private final Map<UUID, Attempt> current = new ConcurrentHashMap<>();
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
 
-  /** Places that are reserved or taken. */
+  /** The number of reserved or occupied slots. */
   private int used;
 
-  /** How long an attempt keeps its place, as a running mean. */
-  private long meanNanos = LONGEST_WAIT_NANOS;
+  /** The exponential moving average of the attempt duration. */
+  private long meanNanos = MAX_WAIT_NANOS;
 
-  /**
-   * Begins with free places.
-   *
-   * @param places how many executors may run at the same time
-   * @param executor runs them
-   */
-  Attempts(int places, Executor executor) {
-    this.places = places;
+  Attempts(int slots, Executor executor) {
+    this.slots = slots;
     this.executor = executor;
   }
 
-  int places() {
-    return places;
+  int slots() {
+    return slots;
   }
 
-  /** Returns the attempts that have not ended. */
+  /** Returns a live view of the unfinished attempts. */
   Collection<Attempt> current() {
     return current.values();
   }
 
-  /** Whether an attempt of this Work has not ended in this process. */
   boolean has(UUID work) {
     return current.containsKey(work);
   }
 
-  /** Returns the attempts whose executor still runs although the lease has ended. */
+  /** Returns the attempts that still occupy a slot after losing their lease. */
   List<Attempt> stuck() {
     long now = System.nanoTime();
     return current.values().stream().filter(a -> a.isRunning() && !a.hasLease(now)).toList();
   }
 
-  /** Whether every place is kept by an executor whose lease ended longer ago than this. */
+  /**
+   * Whether every slot is occupied by an attempt whose lease expired more than {@code nanos} ago.
+   */
   boolean areAllStuck(long nanos) {
     long now = System.nanoTime();
-    return stuck().stream().filter(a -> now - a.leaseEndsAt() > nanos).count() >= places;
+    return stuck().stream().filter(a -> now - a.leaseEndsAt() > nanos).count() >= slots;
   }
 
-  /** Returns how many places attempts keep whose executor does not return, by contract. */
   String describe(List<Attempt> stuck) {
     Map<String, Long> contracts =
         stuck.stream()
@@ -92,221 +88,220 @@ final class Attempts {
                     a -> a.contract().definition().toString(),
                     TreeMap::new,
                     Collectors.counting()));
-    return stuck.size() + " of " + places + " places are lost, by contract: " + contracts;
+    return stuck.size() + " of " + slots + " slots are stuck, by contract: " + contracts;
   }
 
-  /** Adds an attempt; false when an earlier attempt of its Work has not ended in this process. */
+  /** Adds an attempt. Returns false if an earlier attempt of the job is unfinished. */
   boolean add(Attempt attempt) {
     return current.putIfAbsent(attempt.workId(), attempt) == null;
   }
 
-  /** Forgets an attempt whose end is recorded, or will not be. */
   void remove(Attempt attempt) {
     current.remove(attempt.workId(), attempt);
   }
 
-  /** Reserves free places; returns how many there were. */
-  synchronized int reserve(int most) {
-    int reserved = Math.min(most, places - used);
+  /** Reserves up to {@code max} free slots and returns their number. */
+  synchronized int reserve(int max) {
+    int reserved = Math.min(max, slots - used);
     used += reserved;
     return reserved;
   }
 
-  /** Returns how many more attempts may wait for a place. */
-  synchronized int roomAhead() {
-    return Math.max(0, mostWaiting() - waiting.size());
+  /** Returns how many more attempts can be prefetched. */
+  synchronized int prefetchCapacity() {
+    return Math.max(0, maxWaiting() - waiting.size());
   }
 
   /**
-   * Returns when there may be room for more attempts, or after this time.
+   * Waits for capacity or the timeout. May return spuriously.
    *
-   * @param needsPlace whether the next attempts must not wait for a place
+   * @param needsSlot true if the next attempts cannot be prefetched
    */
-  synchronized void awaitRoom(boolean needsPlace, long nanos) {
-    if (used >= places && (needsPlace || !hasRoomAhead())) {
-      Threads.awaitThroughInterrupts(this, nanos);
+  synchronized void awaitCapacity(boolean needsSlot, long nanos) {
+    if (used >= slots && (needsSlot || !shouldPrefetch())) {
+      Threads.awaitUninterruptibly(this, nanos);
     }
   }
 
   /**
-   * Returns when every place is free, or after this time. Short attempts end together, so that the
-   * next take fills all places with one commit.
+   * Waits until all slots are free or the timeout elapses. Short attempts finish together, so the
+   * next claim can fill all slots with one commit.
    */
-  synchronized void awaitAllPlaces(long nanos) {
+  synchronized void awaitAllSlots(long nanos) {
     long until = System.nanoTime() + nanos;
     for (long left = nanos; used > 0 && left > 0; left = until - System.nanoTime()) {
-      Threads.awaitThroughInterrupts(this, left);
+      Threads.awaitUninterruptibly(this, left);
     }
   }
 
   /**
-   * Runs attempts: the first ones in the reserved places, the others as soon as there is one.
+   * Starts attempts in the reserved slots and queues the rest.
    *
-   * @param reserved as {@link #reserve} returned it
+   * @param reserved the result of {@link #reserve}
    */
-  void start(List<Attempt> taken, int reserved) {
-    int first = Math.min(reserved, taken.size());
+  void start(List<Attempt> claimed, int reserved) {
+    int first = Math.min(reserved, claimed.size());
     synchronized (this) {
       used -= reserved - first;
-      waiting.addAll(taken.subList(first, taken.size()));
+      waiting.addAll(claimed.subList(first, claimed.size()));
     }
-    taken.subList(0, first).forEach(this::execute);
+    claimed.subList(0, first).forEach(this::execute);
     startWaiting();
   }
 
-  /** Whether attempts wait for a place. */
-  synchronized boolean anyWaits() {
+  synchronized boolean hasPrefetched() {
     return !waiting.isEmpty();
   }
 
-  /** Hands back what has waited too long: also while no place becomes free. */
-  synchronized void handBackLate() {
+  /** Releases prefetched claims that have waited too long for a slot. */
+  synchronized void releaseOverdue() {
     long now = System.nanoTime();
     for (Attempt first = waiting.peek();
         first != null && hasWaitedTooLong(first, now);
         first = waiting.peek()) {
-      handBack(waiting.remove());
-      meanNanos = Math.max(meanNanos, LONGEST_WAIT_NANOS); // until attempts are seen to be shorter
+      release(waiting.remove());
+      meanNanos = Math.max(meanNanos, MAX_WAIT_NANOS); // suspends prefetching
     }
   }
 
-  /** Hands back what waits for a place, since its engine stops. */
-  synchronized void handBackWaiting(Engine engine) {
-    waiting.stream().filter(a -> a.engine() == engine).forEach(Attempts::handBack);
+  /** Releases the prefetched claims of an engine that is stopping. */
+  synchronized void releasePrefetched(Engine engine) {
+    waiting.stream().filter(a -> a.engine() == engine).forEach(Attempts::release);
     waiting.removeIf(a -> a.engine() == engine);
   }
 
-  private static void handBack(Attempt attempt) {
-    attempt.ends(Exit.CLAIM_RELEASED, "no_place", null);
+  private static void release(Attempt attempt) {
+    attempt.setOutcome(Exit.CLAIM_RELEASED, "no_free_slot", null);
     attempt.engine().ended(attempt);
   }
 
   private static boolean hasWaitedTooLong(Attempt attempt, long now) {
-    long bound = Math.min(LONGEST_WAIT_NANOS, attempt.terms().leaseDuration().toNanos() / 10);
-    return attempt.nanosSinceTake(now) > bound;
+    long bound = Math.min(MAX_WAIT_NANOS, attempt.terms().leaseDuration().toNanos() / 10);
+    return attempt.nanosSinceClaim(now) > bound;
   }
 
-  private int mostWaiting() {
-    return (int) Math.min(MOST_AHEAD_PER_PLACE, AHEAD_NANOS / Math.max(1, meanNanos)) * places;
+  private int maxWaiting() {
+    return (int) Math.min(MAX_PREFETCH_PER_SLOT, PREFETCH_WINDOW_NANOS / Math.max(1, meanNanos))
+        * slots;
   }
 
-  /** Half of the waiting attempts have begun: soon enough to take the next ones in one trip. */
-  private boolean hasRoomAhead() {
-    return mostWaiting() > 0 && waiting.size() <= mostWaiting() / 2;
+  /** Refills only when the buffer is half empty, so that claims are batched. */
+  private boolean shouldPrefetch() {
+    return maxWaiting() > 0 && waiting.size() <= maxWaiting() / 2;
   }
 
   private void startWaiting() {
-    for (Attempt next = nextForAFreePlace(); next != null; next = nextForAFreePlace()) {
+    for (Attempt next = nextPrefetched(); next != null; next = nextPrefetched()) {
       execute(next);
     }
   }
 
-  private synchronized @Nullable Attempt nextForAFreePlace() {
-    handBackLate();
-    Attempt next = used < places ? waiting.poll() : null;
+  private synchronized @Nullable Attempt nextPrefetched() {
+    releaseOverdue();
+    Attempt next = used < slots ? waiting.poll() : null;
     used += next == null ? 0 : 1;
     return next;
   }
 
-  /** The executor is the application's: it may throw anything, also after it has begun. */
+  /** An application's thread pool can throw anything, even after it has started the task. */
   private void execute(Attempt attempt) {
     attempt.submitted();
     try {
-      executor.execute(() -> occupyPlace(attempt));
-    } catch (Throwable e) { // no thread could be started, or the executor refused
+      executor.execute(() -> occupySlot(attempt));
+    } catch (Throwable e) { // rejected, or thread creation failed
       if (attempt.begin()) {
-        leavePlace();
-        attempt.ends(Exit.POSTPONED, "executor_rejected", null);
+        freeSlot();
+        attempt.setOutcome(Exit.POSTPONED, "executor_rejected", null);
         attempt.engine().ended(attempt);
         warn(attempt, e);
       } else {
-        returnPlace(attempt);
+        freeWithdrawnSlot(attempt);
       }
     }
   }
 
-  /** Without memory the words for it may be missing too: the next attempts begin all the same. */
+  /** Logging can run out of memory, which must not prevent the remaining attempts from starting. */
   private static void warn(Attempt attempt, Throwable failure) {
     try {
       LOG.warn(
-          "Work {}: the executor threw {}; it is put off",
+          "Job {}: the thread pool threw {}; the job is postponed",
           attempt.workId(),
           Failures.describe(failure));
     } catch (Throwable again) {
-      // It is recorded in the history of the Work.
+      // The job's history still records the rejection.
     }
   }
 
   /**
-   * Hands an attempt back that the executor service has not begun, so that another worker can run
-   * it. Its place stays lost until the service comes to it.
+   * Releases the claim of an attempt that the thread pool has not started, so that another worker
+   * can run the job. The slot stays occupied until the pool reaches the task.
    *
-   * @return false when it has begun
+   * @return false if the attempt is not queued in the thread pool
    */
-  boolean takeBack(Attempt attempt) {
-    if (!attempt.takeBack()) {
+  boolean withdraw(Attempt attempt) {
+    if (!attempt.withdraw()) {
       return false;
     }
-    attempt.lose();
-    attempt.ends(Exit.POSTPONED, "executor_rejected", null);
+    attempt.markLeaseLost();
+    attempt.setOutcome(Exit.POSTPONED, "executor_rejected", null);
     attempt.engine().ended(attempt);
-    LOG.warn("Work {}: the executor has not run it in time; it is put off", attempt.workId());
+    LOG.warn(
+        "Job {}: the thread pool did not start it in time; the job is postponed", attempt.workId());
     return true;
   }
 
-  /** Frees the place of an attempt that was taken back: the executor service has come to it. */
-  private void returnPlace(Attempt attempt) {
-    if (attempt.comesTooLate()) {
+  private void freeWithdrawnSlot(Attempt attempt) {
+    if (attempt.acknowledgeWithdrawal()) {
       remove(attempt);
-      leavePlace();
+      freeSlot();
       startWaiting();
     }
   }
 
-  /** Runs attempts one after the other, as long as some wait. */
-  private void occupyPlace(Attempt first) {
+  /** Runs an attempt, then any prefetched attempts on the same thread. */
+  private void occupySlot(Attempt first) {
     Attempt next = first.begin() ? first : null;
     if (next == null) {
-      returnPlace(first);
+      freeWithdrawnSlot(first);
     }
     while (next != null) {
       next = run(next);
     }
   }
 
-  /** Returns the next attempt for this thread. An exception costs neither place nor report. */
+  /** Runs an attempt and returns the next one for this thread, if any. */
   private @Nullable Attempt run(Attempt attempt) {
     long startedAt = System.nanoTime();
     attempt.running(true);
     try {
       attempt.engine().invoke(attempt);
     } catch (Throwable e) {
-      // Thrown while a failure was reported: the attempt has an unknown outcome already.
+      // Error handling itself failed. The outcome is ambiguous by default.
     }
     attempt.running(false);
     attempt.engine().ended(attempt);
-    return nextHere(System.nanoTime() - startedAt);
+    return nextOnThisThread(System.nanoTime() - startedAt);
   }
 
-  /** A thread that was interrupted runs no further attempt: the interrupt is for its owner. */
-  private @Nullable Attempt nextHere(long lastedNanos) {
+  /** An interrupted thread returns to its pool instead of running another attempt. */
+  private @Nullable Attempt nextOnThisThread(long lastedNanos) {
     if (Thread.currentThread().isInterrupted()) {
-      leavePlace();
+      freeSlot();
       startWaiting();
       return null;
     }
     synchronized (this) {
-      meanNanos += (lastedNanos - meanNanos) / SHARE_OF_THE_LAST;
+      meanNanos += (lastedNanos - meanNanos) / SMOOTHING_DIVISOR;
       used--;
-      Attempt next = nextForAFreePlace();
-      if (next == null || hasRoomAhead()) {
+      Attempt next = nextPrefetched();
+      if (next == null || shouldPrefetch()) {
         notifyAll();
       }
       return next;
     }
   }
 
-  private synchronized void leavePlace() {
+  private synchronized void freeSlot() {
     used--;
     notifyAll();
   }

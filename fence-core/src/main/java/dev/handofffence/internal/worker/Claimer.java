@@ -17,24 +17,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes Work for the places that are free, in fair turns, and starts it. Also settles leases that
- * other workers have lost. For one thread.
+ * Claims jobs round-robin for the free slots, starts them, and recovers expired leases. Not
+ * thread-safe.
  */
 final class Claimer {
 
-  /** Works of one trip. */
+  /** The maximum number of jobs per round trip. */
   private static final int BATCH = 200;
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Looks may cost a twentieth of the time. */
-  private static final int LOOK_SHARE = 20;
+  /** A busy worker spends at most about 1/20 of its time polling. */
+  private static final int POLL_COST_FACTOR = 20;
 
-  /** Attempts that have waited too long are handed back after this time at the latest. */
-  static final long ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  /** The maximum wait between checks for overdue prefetched claims. */
+  static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** The part of a take's length that the next one waits for short attempts to end. */
-  private static final int SHARE_OF_TAKE = 4;
+  /** The next claim waits for short attempts for up to 1/4 of the last claim's duration. */
+  private static final int BATCH_WAIT_DIVISOR = 4;
 
   private static final long DAY_NANOS = TimeUnit.DAYS.toNanos(1);
   private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -44,136 +44,128 @@ final class Claimer {
   private final Registrations contracts;
   private final DispatchPoller dispatch;
   private final LostLeases lostLeases;
-  private final FairScheduler turns;
+  private final FairScheduler scheduler;
 
-  private long looksAt = System.nanoTime();
-  private long recoversAt = looksAt;
+  private long nextPollAt = System.nanoTime();
+  private long nextRecoveryAt = nextPollAt;
 
-  /** Whether there may be Work that no lane here knows of: only a look can tell. */
-  private boolean needsLook;
+  /** Whether jobs may exist in partitions that the scheduler does not know. */
+  private boolean needsPoll;
 
-  /** Whether a notification has come since the last take. */
+  /** Whether a notification has arrived since the last claim. */
   private boolean expectsWork;
 
-  /** How long the last take took. */
-  private long tookNanos;
+  /** The duration of the last claim query. */
+  private long elapsedNanos;
 
-  private boolean needsPlace;
+  private boolean needsSlot;
   private @Nullable Duration nextDueIn;
 
-  /**
-   * Takes nothing yet.
-   *
-   * @param turns whose turn it is; no other thread uses it meanwhile
-   */
-  Claimer(Engine engine, FairScheduler turns) {
-    WorkerConfig options = engine.parts().options();
+  Claimer(Engine engine, FairScheduler scheduler) {
+    WorkerConfig config = engine.context().config();
     this.engine = engine;
-    this.turns = turns;
-    this.attempts = engine.parts().attempts();
-    this.contracts = options.contracts();
+    this.scheduler = scheduler;
+    this.attempts = engine.context().attempts();
+    this.contracts = config.contracts();
     this.dispatch =
         new DispatchPoller(
-            options.store(), engine.parts().rows(), row -> contracts.find(row) != null);
-    this.lostLeases = new LostLeases(options.store());
+            config.store(), engine.context().rows(), row -> contracts.find(row) != null);
+    this.lostLeases = new LostLeases(config.store());
   }
 
-  /** Result of a call of {@link #claim}. */
   enum Found {
-    /** There may be more. */
+    /** More jobs may be due. */
     WORK,
-    /** No Work can be taken now. */
+    /** No job can be claimed now. */
     NOTHING,
-    /** There is Work, and no place for it. */
-    NO_ROOM
+    /** No slot is available. */
+    NO_CAPACITY
   }
 
-  /**
-   * Takes Work once and starts it.
-   *
-   * @param most how many Works at most
-   */
-  Found claim(int most) throws SQLException {
+  /** Claims and starts one batch of up to {@code max} jobs. */
+  Found claim(int max) throws SQLException {
     recover();
-    needsPlace = !turns.isEmpty() && !mayWait(turns.nextContract());
-    List<Attempt> taken = new ArrayList<>(BATCH); // adding needs no memory: what is held is started
-    int reserved = attempts.reserve(Math.min(most, BATCH));
+    needsSlot = !scheduler.isEmpty() && !canPrefetch(scheduler.nextContract());
+    List<Attempt> claimed = new ArrayList<>(BATCH); // presized: add() must not run out of memory
+    int reserved = attempts.reserve(Math.min(max, BATCH));
     try {
-      if (reserved == 0 && (needsPlace || attempts.roomAhead() == 0)) {
-        return Found.NO_ROOM;
-      } else if (turns.isEmpty() || (!expectsWork && looksAt - System.nanoTime() <= 0)) {
+      if (reserved == 0 && (needsSlot || attempts.prefetchCapacity() == 0)) {
+        return Found.NO_CAPACITY;
+      } else if (scheduler.isEmpty() || (!expectsWork && nextPollAt - System.nanoTime() <= 0)) {
         poll();
       }
       expectsWork = false;
-      if (turns.isEmpty()) {
+      if (scheduler.isEmpty()) {
         return Found.NOTHING;
       }
-      needsPlace = !mayWait(turns.nextContract());
-      int places =
-          Math.min(Math.min(most, BATCH), reserved + (needsPlace ? 0 : attempts.roomAhead()));
-      if (places == 0) {
-        return Found.NO_ROOM;
+      needsSlot = !canPrefetch(scheduler.nextContract());
+      int slots =
+          Math.min(Math.min(max, BATCH), reserved + (needsSlot ? 0 : attempts.prefetchCapacity()));
+      if (slots == 0) {
+        return Found.NO_CAPACITY;
       }
-      List<PartitionCursor> lanes = turns.next(contract -> mayWait(contract) != needsPlace);
-      claim(lanes, places, taken);
-      needsLook |= !taken.isEmpty() || lanes.stream().anyMatch(PartitionCursor::beginsMidway);
-      return needsLook || !turns.isEmpty() ? Found.WORK : Found.NOTHING;
+      List<PartitionCursor> partitions =
+          scheduler.next(contract -> canPrefetch(contract) != needsSlot);
+      claim(partitions, slots, claimed);
+      needsPoll |=
+          !claimed.isEmpty() || partitions.stream().anyMatch(PartitionCursor::beginsMidway);
+      return needsPoll || !scheduler.isEmpty() ? Found.WORK : Found.NOTHING;
     } finally {
-      attempts.start(taken, reserved);
-      if (needsPlace && !taken.isEmpty()) {
-        attempts.awaitAllPlaces(tookNanos / SHARE_OF_TAKE);
+      attempts.start(claimed, reserved);
+      if (needsSlot && !claimed.isEmpty()) {
+        attempts.awaitAllSlots(elapsedNanos / BATCH_WAIT_DIVISOR);
       }
     }
   }
 
-  /** Tries the lanes that have run dry lately before it looks: a notification has come. */
+  /** After a notification, tries recently emptied partitions before polling. */
   void expectWork() {
-    if (turns.isEmpty()) {
-      turns.expectWork();
+    if (scheduler.isEmpty()) {
+      scheduler.expectWork();
       expectsWork = true;
-      needsLook = true;
+      needsPoll = true;
     }
   }
 
-  /** Waits a moment for room, after {@link Found#NO_ROOM}. */
-  void awaitRoom() {
-    attempts.awaitRoom(needsPlace, ROOM_NANOS);
+  void awaitCapacity() {
+    attempts.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
   }
 
-  /** Returns how long until the next Work is due, as the last look saw it; a day when unknown. */
+  /** Returns the time until the next job is due according to the last poll, at most one day. */
   long nanosUntilNextDue() {
     return nextDueIn == null ? DAY_NANOS : Math.min(DAY_NANOS, nextDueIn.toNanos());
   }
 
-  private void claim(List<PartitionCursor> lanes, int places, List<Attempt> taken)
+  private void claim(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
       throws SQLException {
-    if (engine.tally().beginTake()) {
+    if (engine.stats().beginClaim()) {
       try {
-        hold(lanes, places, taken);
+        hold(partitions, slots, claimed);
       } finally {
-        engine.tally().endTake();
+        engine.stats().endClaim();
       }
     }
   }
 
-  private void hold(List<PartitionCursor> lanes, int places, List<Attempt> taken)
+  private void hold(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
       throws SQLException {
-    long askedAt = System.nanoTime();
-    int mostOfALane = (places + lanes.size() - 1) / lanes.size();
-    List<ClaimedWork> works =
+    long sentAt = System.nanoTime();
+    int maxPerPartition = (slots + partitions.size() - 1) / partitions.size();
+    List<ClaimedWork> jobs =
         engine
             .runtime()
-            .inOneRoundTrip(c -> engine.parts().leases().claim(c, lanes, places, mostOfALane));
-    tookNanos = System.nanoTime() - askedAt;
-    turns.recordClaims(works, places, mostOfALane, tookNanos);
-    for (ClaimedWork work : works) {
+            .inOneRoundTrip(
+                c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition));
+    elapsedNanos = System.nanoTime() - sentAt;
+    scheduler.recordClaims(jobs, slots, maxPerPartition, elapsedNanos);
+    for (ClaimedWork work : jobs) {
       ContractRow terms = terms(work.partition().contractKey());
       Registration<?, ?> contract = Objects.requireNonNull(contracts.find(terms));
-      Attempt attempt = new Attempt(work, terms, contract, engine, askedAt);
+      Attempt attempt = new Attempt(work, terms, contract, engine, sentAt);
       if (engine.hold(attempt)) {
-        taken.add(attempt);
+        claimed.add(attempt);
       } else {
-        attempt.ends(Exit.POSTPONED, "earlier_attempt_still_runs", null);
+        attempt.setOutcome(Exit.POSTPONED, "earlier_attempt_running", null);
         engine.ended(attempt);
       }
     }
@@ -181,38 +173,38 @@ final class Claimer {
 
   private void poll() throws SQLException {
     long startedAt = System.nanoTime();
-    PollResult look = engine.dispatcher().inOneRoundTrip(dispatch::poll);
-    while (look.partitions().isEmpty() && !look.isComplete()) {
-      look = engine.dispatcher().inOneRoundTrip(dispatch::poll);
+    PollResult poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
+    while (poll.partitions().isEmpty() && !poll.isComplete()) {
+      poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
     }
     long now = System.nanoTime();
-    looksAt = now + Math.max(LOOK_NANOS, LOOK_SHARE * (now - startedAt));
-    needsLook = false;
-    nextDueIn = look.nextDueIn();
-    turns.add(look.partitions());
+    nextPollAt = now + Math.max(POLL_NANOS, POLL_COST_FACTOR * (now - startedAt));
+    needsPoll = false;
+    nextDueIn = poll.nextDueIn();
+    scheduler.add(poll.partitions());
   }
 
-  /** Leases that ended without a report are settled by whichever worker finds them. */
+  /** Recovers the expired leases of any worker, at most once a second unless there is a backlog. */
   private void recover() throws SQLException {
-    if (recoversAt - System.nanoTime() > 0) {
+    if (nextRecoveryAt - System.nanoTime() > 0) {
       return;
     }
     List<LostLease> overdue = engine.dispatcher().inOneRoundTrip(c -> dispatch.overdue(c, BATCH));
     if (!overdue.isEmpty()) {
       engine.runtime().inOneRoundTrip(c -> lostLeases.settle(c, overdue)).stream()
           .filter(Objects::nonNull)
-          .forEach(engine.tally()::follows);
+          .forEach(engine.stats()::recordTransition);
     }
-    recoversAt = System.nanoTime() + (overdue.size() < BATCH ? RECOVERY_NANOS : 0);
+    nextRecoveryAt = System.nanoTime() + (overdue.size() < BATCH ? RECOVERY_NANOS : 0);
   }
 
-  /** Nothing waits in a pass: what was handed back at its end would be left for the next one. */
-  private boolean mayWait(long contractKey) {
-    return engine.isOfAHost() && Attempt.mayBeRepeated(terms(contractKey));
+  /** {@code runOnce} never prefetches: a released job might have to wait for the next run. */
+  private boolean canPrefetch(long contractKey) {
+    return engine.isBackground() && Attempt.mayBeRepeated(terms(contractKey));
   }
 
-  /** The look that found a lane has read its contract. */
+  /** The poll that found the partition has cached its contract. */
   private ContractRow terms(long contractKey) {
-    return Objects.requireNonNull(engine.parts().rows().find(contractKey));
+    return Objects.requireNonNull(engine.context().rows().find(contractKey));
   }
 }

@@ -3,8 +3,8 @@ package dev.handofffence.internal.worker;
 import java.util.UUID;
 
 /**
- * An end that an application has to be told of.
+ * A pending completion callback.
  *
- * @param revision that of the Work when it ended
+ * @param revision the job's revision when it finished
  */
 public record CompletionEvent(long scopeKey, UUID workId, int revision, long contractKey) {}

@@ -14,23 +14,19 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** Ends of Work that applications have not been told of. Thread-safe. */
+/** Reads, claims and postpones completion events. Thread-safe. */
 public final class CompletionEvents {
 
   private final StoreIdentity store;
   private final String[] contracts;
 
-  /**
-   * Knows nothing yet.
-   *
-   * @param contracts whose ends this process can tell, as {@code name/version}
-   */
+  /** Handles the events of the given contracts, each formatted as {@code name/version}. */
   public CompletionEvents(StoreIdentity store, List<String> contracts) {
     this.store = store;
     this.contracts = contracts.toArray(String[]::new);
   }
 
-  /** Finds notices that are due, with the dispatcher's login. */
+  /** Finds due events. Requires the dispatcher role. */
   public List<CompletionEvent> find(Connection dispatcher, int limit) throws SQLException {
     Binds binds = new Binds().set("contracts", contracts).set("limit", limit);
     return new RoundTrip()
@@ -47,41 +43,35 @@ public final class CompletionEvents {
   }
 
   /**
-   * Result of taking a notice.
+   * The result of claiming an event.
    *
-   * @param isClaimed false when another transaction has it, or has had it
-   * @param work to be read by {@link dev.handofffence.internal.store.WorkReader}; empty when a
-   *     later notice tells of the Work
+   * @param isClaimed false if another transaction holds or has deleted the event
+   * @param work the job's row; empty if a later event supersedes this one
    */
   public record Claimed(boolean isClaimed, Optional<Row> work) {}
 
   /**
-   * Removes a notice in the transaction in which the application is told.
+   * Deletes an event in the transaction that runs its callback.
    *
-   * @throws dev.handofffence.internal.jdbc.UnusableStoreException when store or epoch are not ours
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException on a store or epoch mismatch
    */
-  public Claimed claim(Connection transaction, CompletionEvent notice) throws SQLException {
+  public Claimed claim(Connection transaction, CompletionEvent event) throws SQLException {
     List<Rows> results =
-        new RoundTrip().add(CompletionSql.TAKE, binds(notice)).send(transaction, null);
+        new RoundTrip().add(CompletionSql.CLAIM, binds(event)).send(transaction, null);
     StoreCheck.require(StoreSql.store(results.get(0)), store);
-    boolean isTaken = !results.get(1).isEmpty();
-    return new Claimed(isTaken, isTaken ? results.get(2).stream().findAny() : Optional.empty());
+    boolean isClaimed = !results.get(1).isEmpty();
+    return new Claimed(isClaimed, isClaimed ? results.get(2).stream().findAny() : Optional.empty());
   }
 
-  /**
-   * Puts a notice off, longer after each failure. One trip on a connection in autocommit mode.
-   *
-   * @param code why the application could not be told
-   */
-  public void postpone(Connection runtime, CompletionEvent notice, String code)
-      throws SQLException {
-    new RoundTrip().add(CompletionSql.PUT_OFF, binds(notice).set("code", code)).send(runtime, null);
+  /** Reschedules a failed event with exponential backoff. Requires autocommit mode. */
+  public void postpone(Connection runtime, CompletionEvent event, String code) throws SQLException {
+    new RoundTrip().add(CompletionSql.POSTPONE, binds(event).set("code", code)).send(runtime, null);
   }
 
-  private static Binds binds(CompletionEvent notice) {
+  private static Binds binds(CompletionEvent event) {
     return new Binds()
-        .set("scope_key", notice.scopeKey())
-        .set("work_id", notice.workId())
-        .set("revision", notice.revision());
+        .set("scope_key", event.scopeKey())
+        .set("work_id", event.workId())
+        .set("revision", event.revision());
   }
 }

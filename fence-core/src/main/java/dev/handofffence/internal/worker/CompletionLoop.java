@@ -29,9 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells applications which of their Work has ended: each end in one transaction with the removal of
- * its notice. A listener that does not return keeps its own thread, and the other ends are told all
- * the same.
+ * Runs each completion callback in the transaction that deletes its event. Callbacks run on
+ * separate threads, so a stuck callback does not block the others.
  */
 final class CompletionLoop {
 
@@ -39,49 +38,45 @@ final class CompletionLoop {
 
   private static final int BATCH = 100;
 
-  private static final int MOST_CALLS = 3;
+  private static final int MAX_CALLS = 3;
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-  private final WorkerContext parts;
-  private final CompletionEvents notices;
+  private final WorkerContext context;
+  private final CompletionEvents completions;
   private final StoreConnection dispatcher;
-  private final BooleanSupplier mayTell;
+  private final BooleanSupplier mayDeliver;
   private final Backoff polling =
       new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2), new SplittableRandom());
-  private final Loop loop = new Loop("notices", "Telling of ends", this::step, this::end);
+  private final Loop loop =
+      new Loop("completions", "Running completion callbacks", this::iterate, this::end);
 
-  /** Listeners that have not returned, by Work. */
+  /** Running callbacks by job id. */
   private final Map<UUID, Call> calls = new ConcurrentHashMap<>();
 
-  private final int mostCalls;
-  private final Executor listeners;
-  private final long patience;
+  private final int maxCalls;
+  private final Executor callbackPool;
+  private final long timeout;
 
   private record Call(FutureTask<Boolean> task, long startedAt) {}
 
-  /**
-   * Starts nothing yet.
-   *
-   * @param mayTell whether the worker may do anything now
-   * @param listeners where listeners run
-   * @param patience when a listener that has not returned is interrupted
-   */
+  /** Creates a loop that interrupts callbacks after {@code timeout}. */
   CompletionLoop(
-      WorkerContext parts, BooleanSupplier mayTell, Executor listeners, Duration patience) {
-    WorkerConfig options = parts.options();
-    this.parts = parts;
-    this.notices = new CompletionEvents(options.store(), options.contracts().told());
-    this.dispatcher = new StoreConnection(options.dispatcherDataSource());
-    this.mayTell = mayTell;
-    this.mostCalls = PoolSize.forListeners(options, MOST_CALLS);
-    this.listeners = listeners;
-    this.patience = patience.toNanos();
+      WorkerContext context, BooleanSupplier mayDeliver, Executor callbackPool, Duration timeout) {
+    WorkerConfig config = context.config();
+    this.context = context;
+    this.completions =
+        new CompletionEvents(config.store(), config.contracts().withCompletionHandler());
+    this.dispatcher = new StoreConnection(config.dispatcherDataSource());
+    this.mayDeliver = mayDeliver;
+    this.maxCalls = PoolSize.forCallbacks(config, MAX_CALLS);
+    this.callbackPool = callbackPool;
+    this.timeout = timeout.toNanos();
   }
 
-  /** Starts the thread, where a contract tells its end. */
+  /** Starts the thread if any executor has a completion handler. */
   void start() {
-    if (!parts.options().contracts().told().isEmpty()) {
+    if (!context.config().contracts().withCompletionHandler().isEmpty()) {
       loop.start();
     }
   }
@@ -90,50 +85,49 @@ final class CompletionLoop {
     return loop;
   }
 
-  /** Returns why ends are not told. */
-  Optional<HealthIssue> trouble() {
+  Optional<HealthIssue> issue() {
     int hanging = hanging().size();
     return hanging > 0
         ? Optional.of(
-            new HealthIssue(Problem.EXECUTORS_STUCK, hanging + " listeners do not return"))
+            new HealthIssue(Problem.EXECUTORS_STUCK, hanging + " completion callbacks are stuck"))
         : Optional.ofNullable(loop.issue());
   }
 
   private Map<UUID, Call> hanging() {
     long now = System.nanoTime();
     Map<UUID, Call> hanging = new HashMap<>(calls);
-    hanging.values().removeIf(call -> now - call.startedAt < patience);
+    hanging.values().removeIf(call -> now - call.startedAt < timeout);
     return hanging;
   }
 
-  private long step() throws SQLException {
+  private long iterate() throws SQLException {
     hanging().forEach(CompletionLoop::interrupt);
-    if (!mayTell.getAsBoolean()) {
+    if (!mayDeliver.getAsBoolean()) {
       return SECOND;
     }
-    if (tellAll() > 0) {
+    if (deliverBatch() > 0) {
       polling.reset();
       return 0;
     }
     return polling.next();
   }
 
-  /** Tells all that is due, where a contract tells its end; what fails is due later. */
-  void tellRest() throws SQLException {
-    boolean goesOn = !parts.options().contracts().told().isEmpty();
-    while (goesOn && mayTell.getAsBoolean()) {
-      goesOn = tellAll() > 0;
+  /** Delivers events until none is due. Failed events are postponed. */
+  void deliverAll() throws SQLException {
+    boolean shouldContinue = !context.config().contracts().withCompletionHandler().isEmpty();
+    while (shouldContinue && mayDeliver.getAsBoolean()) {
+      shouldContinue = deliverBatch() > 0;
     }
   }
 
-  /** Tells what is due now; returns how many notices are dealt with. */
-  private int tellAll() throws SQLException {
+  /** Returns the number of events that were delivered or postponed. */
+  private int deliverBatch() throws SQLException {
     int done = 0;
-    for (CompletionEvent notice : find()) {
-      if (mayTell.getAsBoolean()
-          && calls.size() < mostCalls
-          && !calls.containsKey(notice.workId())
-          && tellAside(notice)) {
+    for (CompletionEvent event : find()) {
+      if (mayDeliver.getAsBoolean()
+          && calls.size() < maxCalls
+          && !calls.containsKey(event.workId())
+          && deliverAsync(event)) {
         done++;
       }
     }
@@ -141,40 +135,41 @@ final class CompletionLoop {
   }
 
   private List<CompletionEvent> find() throws SQLException {
-    List<CompletionEvent> due = dispatcher.inOneRoundTrip(c -> notices.find(c, BATCH));
+    List<CompletionEvent> due = dispatcher.inOneRoundTrip(c -> completions.find(c, BATCH));
     if (!due.isEmpty()) {
       dispatcher.inOneRoundTrip(
           c -> {
-            parts.rows().read(c, due.stream().map(CompletionEvent::contractKey).toList());
+            context.rows().read(c, due.stream().map(CompletionEvent::contractKey).toList());
             return true;
           });
     }
-    dispatcher.close(); // the application's transaction may need the last one of the pool
+    dispatcher.close(); // the callback may need the pool's last connection
     return due;
   }
 
-  /** Returns false as well when the listener takes longer than a second: others go on then. */
-  private boolean tellAside(CompletionEvent notice) throws SQLException {
-    FutureTask<Boolean> task = new FutureTask<>(() -> tell(notice));
-    calls.put(notice.workId(), new Call(task, System.nanoTime()));
+  /** Waits up to one second for the callback, then returns false and leaves it running. */
+  private boolean deliverAsync(CompletionEvent event) throws SQLException {
+    FutureTask<Boolean> task = new FutureTask<>(() -> deliver(event));
+    calls.put(event.workId(), new Call(task, System.nanoTime()));
     try {
-      listeners.execute(
+      callbackPool.execute(
           () -> {
             try {
               task.run();
             } finally {
-              calls.remove(notice.workId());
+              calls.remove(event.workId());
             }
           });
-    } catch (Throwable e) { // no thread could be started
-      calls.remove(notice.workId());
+    } catch (Throwable e) { // thread creation failed
+      calls.remove(event.workId());
       throw e;
     }
     try {
       return task.get(SECOND, TimeUnit.NANOSECONDS);
     } catch (InterruptedException | TimeoutException e) {
       return false;
-    } catch (ExecutionException e) { // not the listener's: that has put its notice off
+    } catch (
+        ExecutionException e) { // an infrastructure failure; deliver() handles callback failures
       if (e.getCause() instanceof SQLException failure) {
         throw failure;
       } else if (e.getCause() instanceof RuntimeException failure) {
@@ -186,62 +181,60 @@ final class CompletionLoop {
 
   private static void interrupt(UUID work, Call call) {
     if (call.task.cancel(true)) {
-      LOG.warn("Work {}: the listener of its end does not return; it is interrupted", work);
+      LOG.warn("Job {}: interrupting a completion callback that timed out", work);
     }
   }
 
-  /** Returns false when another worker is telling of the Work. */
-  private boolean tell(CompletionEvent notice) throws SQLException {
+  /** Returns false if another worker has claimed the event. */
+  private boolean deliver(CompletionEvent event) throws SQLException {
     Registration<?, ?> contract =
-        parts
-            .options()
+        context
+            .config()
             .contracts()
-            .find(Objects.requireNonNull(parts.rows().find(notice.contractKey())));
+            .find(Objects.requireNonNull(context.rows().find(event.contractKey())));
     try {
-      return tell(notice, Objects.requireNonNull(contract));
+      return deliver(event, Objects.requireNonNull(contract));
     } catch (UnusableStoreException e) {
       throw e;
-    } catch (Throwable e) { // of the application
-      LOG.warn(
-          "Work {}: its application could not be told of its end: {}",
-          notice.workId(),
-          Failures.describe(e));
-      putOff(notice, e.getClass().getSimpleName());
+    } catch (Throwable e) {
+      LOG.warn("Job {}: the completion callback failed: {}", event.workId(), Failures.describe(e));
+      postpone(event, e.getClass().getSimpleName());
       return true;
     }
   }
 
-  private void putOff(CompletionEvent notice, String code) throws SQLException {
-    try (StoreConnection runtime = new StoreConnection(parts.options().runtimeDataSource())) {
+  private void postpone(CompletionEvent event, String code) throws SQLException {
+    try (StoreConnection runtime = new StoreConnection(context.config().runtimeDataSource())) {
       runtime.inOneRoundTrip(
           c -> {
-            notices.postpone(c, notice, code);
+            completions.postpone(c, event, code);
             return true;
           });
     }
   }
 
-  private <P, R> boolean tell(CompletionEvent notice, Registration<P, R> contract) {
-    return parts
-        .options()
+  private <P, R> boolean deliver(CompletionEvent event, Registration<P, R> contract) {
+    return context
+        .config()
         .queue()
         .transactions()
         .inNewTransaction(
             tx -> {
-              CompletionEvents.Claimed taken = take(tx, notice);
-              if (taken.work().isPresent()) {
-                StoredWork<P, R> work = WorkReader.read(contract.definition(), taken.work().get());
-                if (work.state().isTerminal()) { // else a person lets it run again
-                  Objects.requireNonNull(contract.listener()).onCompletion(tx.dsl(), work);
+              CompletionEvents.Claimed claimed = claim(tx, event);
+              if (claimed.work().isPresent()) {
+                StoredWork<P, R> work =
+                    WorkReader.read(contract.definition(), claimed.work().get());
+                if (work.state().isTerminal()) { // otherwise an operator has retried the job
+                  Objects.requireNonNull(contract.completionHandler()).onCompletion(tx.dsl(), work);
                 }
               }
-              return taken.isClaimed();
+              return claimed.isClaimed();
             });
   }
 
-  private CompletionEvents.Claimed take(Configuration transaction, CompletionEvent notice)
+  private CompletionEvents.Claimed claim(Configuration transaction, CompletionEvent event)
       throws SQLException {
-    return CallersTransaction.use(transaction, connection -> notices.claim(connection, notice));
+    return CallersTransaction.use(transaction, connection -> completions.claim(connection, event));
   }
 
   void end() {

@@ -30,25 +30,24 @@ import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** The statements about notices. */
+/** SQL for completion events. */
 final class CompletionSql {
 
   private static final Field<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Field<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   private static final Field<Integer> REVISION = param("revision", SQLDataType.INTEGER);
 
-  /** Doublings of a second after which the pause stays as it is: a quarter of an hour. */
-  private static final int MOST_DOUBLINGS = 10;
+  /** Caps the exponent of the retry delay, which is at most 15 minutes. */
+  private static final int MAX_DOUBLINGS = 10;
 
-  /** Finds notices of some contracts that are due, in every scope. For the dispatcher. */
+  /** Finds due events of the given contracts in all scopes. Requires the dispatcher role. */
   static final Script FIND = Script.of(find());
 
   /**
-   * Removes a notice with those of earlier ends, and reads its Work. The lock on the Work keeps two
-   * transactions from telling of it at a time, and an earlier end from being told after a later
-   * one.
+   * Deletes an event and the job's earlier events, and reads the job. The lock on the job prevents
+   * concurrent and out-of-order callbacks.
    */
-  static final Script TAKE =
+  static final Script CLAIM =
       Script.of(
           Statement.of(
               select(
@@ -75,7 +74,7 @@ final class CompletionSql {
                   WORK.SCOPE_KEY
                       .eq(SCOPE_KEY)
                       .and(WORK.WORK_ID.eq(WORK_ID))
-                      // It has ended again since: the later notice tells of it.
+                      // A later event supersedes this one.
                       .and(
                           JooqCompat.notExists(
                               selectOne()
@@ -84,8 +83,8 @@ final class CompletionSql {
                                   .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
                                   .and(COMPLETION_EVENT.REVISION.gt(REVISION)))))));
 
-  /** Puts a notice off after the application could not be told. */
-  static final Script PUT_OFF =
+  /** Reschedules an event after its callback failed. */
+  static final Script POSTPONE =
       Script.of(
           Statement.of(
               select(
@@ -97,7 +96,7 @@ final class CompletionSql {
                   .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.plus(inline(1)))
                   .set(COMPLETION_EVENT.DUE_AT, nextTry())
                   .set(COMPLETION_EVENT.CODE, param("code", SQLDataType.VARCHAR))
-                  .where(isIt())));
+                  .where(matchesEvent())));
 
   private CompletionSql() {}
 
@@ -131,7 +130,7 @@ final class CompletionSql {
             .limit(param("limit", SQLDataType.INTEGER)));
   }
 
-  private static Condition isIt() {
+  private static Condition matchesEvent() {
     return COMPLETION_EVENT
         .SCOPE_KEY
         .eq(SCOPE_KEY)
@@ -144,6 +143,6 @@ final class CompletionSql {
         "{0} + least(power(2, {1}), 900) * interval '1 second'",
         SQLDataType.INSTANT,
         SessionSettings.clock(),
-        least(COMPLETION_EVENT.ATTEMPTS, inline(MOST_DOUBLINGS)));
+        least(COMPLETION_EVENT.ATTEMPTS, inline(MAX_DOUBLINGS)));
   }
 }

@@ -21,71 +21,67 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes Work until it is stopped, on threads of its own. */
+/** A background worker: runs the claim loop, evaluates health and coordinates shutdown. */
 final class DefaultWorker implements Worker {
 
   private static final Logger LOG = LoggerFactory.getLogger(DefaultWorker.class);
 
-  /** Works of one trip; the places decide how many there really are. */
-  private static final int MOST = Integer.MAX_VALUE;
-
-  /** A host that has found Work for longer than this needs no notification. */
+  /** A worker that has been busy for this long stops requesting notifications. */
   private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** For threads to end when nothing is in their way; one that waits for its pool ends later. */
+  /** How long shutdown waits for each thread. A thread that is blocked on its pool exits later. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
-  private final WorkerContext parts;
-  private final WorkerConfig options;
+  private final WorkerContext context;
+  private final WorkerConfig config;
   private final Engine engine;
-  private final Claimer taker;
+  private final Claimer claimer;
   private final Loop loop;
-  private final Heartbeat presence;
+  private final Heartbeat heartbeat;
   private final ReconciliationLoop reconciling;
-  private final CompletionLoop notices;
+  private final CompletionLoop completions;
   private final Backoff polling;
   private final CancellationSource stop = new CancellationSource();
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  private volatile boolean hasLooked;
+  private volatile boolean hasPolled;
   private volatile boolean isIdle;
   private volatile boolean isNotified;
   private volatile long idleAt = System.nanoTime() - BUSY_NANOS;
-  private volatile long givesUpAt = System.nanoTime() + Duration.ofDays(365).toNanos();
-  private volatile boolean gaveUp;
-  private boolean drains;
+  private volatile long stopDeadline = System.nanoTime() + Duration.ofDays(365).toNanos();
+  private volatile boolean timedOut;
+  private boolean draining;
 
-  private DefaultWorker(WorkerContext parts) {
-    this.parts = parts;
-    this.options = parts.options();
-    this.engine = new Engine(parts, true, this::tellOfEnds, this::wake);
-    this.taker = new Claimer(engine, new FairScheduler(System::nanoTime));
-    this.loop = new Loop("host", "Taking Work", this::step, engine::endTaking);
-    this.presence = new Heartbeat(options, this::hasNothingToDo, this::wake);
-    this.reconciling = new ReconciliationLoop(parts, this::mayTake, stop.token());
-    this.notices =
+  private DefaultWorker(WorkerContext context) {
+    this.context = context;
+    this.config = context.config();
+    this.engine = new Engine(context, true, this::wakeCompletions, this::wake);
+    this.claimer = new Claimer(engine, new FairScheduler(System::nanoTime));
+    this.loop = new Loop("claims", "Claiming jobs", this::iterate, engine::endClaiming);
+    this.heartbeat = new Heartbeat(config, this::isWaitingForJobs, this::wake);
+    this.reconciling = new ReconciliationLoop(context, this::mayClaim, stop.token());
+    this.completions =
         new CompletionLoop(
-            parts,
-            () -> mayTake() && !isDraining(),
-            Threads.pool("listener"),
-            options.stallThreshold());
+            context,
+            () -> mayClaim() && !isDraining(),
+            Threads.pool("callback"),
+            config.stallThreshold());
     this.polling =
-        new Backoff(options.minPollInterval(), options.maxPollInterval(), new SplittableRandom());
+        new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
   }
 
-  /** Starts the threads; they connect by themselves. */
-  static DefaultWorker start(WorkerContext parts) {
-    PoolSize.check(parts.options());
-    DefaultWorker host = new DefaultWorker(parts);
-    host.presence.loop().start();
-    host.loop.start();
-    host.reconciling.start();
-    host.notices.start();
-    return host;
+  static DefaultWorker start(WorkerContext context) {
+    PoolSize.check(context.config());
+    DefaultWorker worker = new DefaultWorker(context);
+    worker.heartbeat.loop().start();
+    worker.loop.start();
+    worker.reconciling.start();
+    worker.completions.start();
+    return worker;
   }
 
   private void wake() {
@@ -93,144 +89,144 @@ final class DefaultWorker implements Worker {
     loop.wake();
   }
 
-  private void tellOfEnds() {
-    notices.loop().wake();
+  private void wakeCompletions() {
+    completions.loop().wake();
   }
 
-  /** Takes Work once; returns how long to pause. */
-  private long step() throws SQLException {
-    parts.attempts().handBackLate();
+  /** Claims one batch and returns the delay until the next iteration, in nanoseconds. */
+  private long iterate() throws SQLException {
+    context.attempts().releaseOverdue();
     engine.open();
-    if (!mayTake()) {
+    if (!mayClaim()) {
       isIdle = false;
-      return LOOK_NANOS;
+      return RECHECK_NANOS;
     }
     if (isNotified) {
       isNotified = false;
-      taker.expectWork();
+      claimer.expectWork();
     }
-    Found found = taker.claim(MOST);
-    hasLooked = true;
+    Found found = claimer.claim(Integer.MAX_VALUE);
+    hasPolled = true;
     if (found == Found.NOTHING) {
       idleAt = System.nanoTime();
       isIdle = true;
-      long pause = Math.min(polling.next(), taker.nanosUntilNextDue());
-      return parts.attempts().anyWaits() ? Math.min(pause, Claimer.ROOM_NANOS) : pause;
+      long pause = Math.min(polling.next(), claimer.nanosUntilNextDue());
+      return context.attempts().hasPrefetched() ? Math.min(pause, Claimer.SLOT_WAIT_NANOS) : pause;
     }
     isIdle = false;
     polling.reset();
-    if (found == Found.NO_ROOM) {
-      taker.awaitRoom();
+    if (found == Found.NO_CAPACITY) {
+      claimer.awaitCapacity();
     }
     return 0;
   }
 
-  /** Nothing is taken while a connection is missing or a thread makes no progress. */
-  private boolean mayTake() {
-    return presence.isRegistered()
-        && !presence.drainRequested()
-        && presence.loop().isSound()
-        && engine.isWhole()
+  /** The worker claims nothing while a connection is missing or a loop is failing or blocked. */
+  private boolean mayClaim() {
+    return heartbeat.isRegistered()
+        && !heartbeat.drainRequested()
+        && heartbeat.loop().isHealthy()
+        && engine.isHealthy()
         && longWait().isEmpty();
   }
 
-  private boolean hasNothingToDo() {
+  private boolean isWaitingForJobs() {
     return isIdle || System.nanoTime() - idleAt < BUSY_NANOS;
   }
 
   @Override
   public WorkerHealth health() {
-    Optional<Standstill> standstill = standstill();
+    Optional<Outage> outage = outage();
     State state;
     if (hasStopped()) {
       state = State.STOPPED;
-    } else if (standstill.isPresent()) {
-      state = standstill.get().state;
+    } else if (outage.isPresent()) {
+      state = outage.get().state;
     } else if (isDraining()) {
       state = State.DRAINING;
     } else {
-      state = presence.isRegistered() && hasLooked ? State.HEALTHY : State.NOT_STARTED;
+      state = heartbeat.isRegistered() && hasPolled ? State.HEALTHY : State.NOT_STARTED;
     }
-    Optional<HealthIssue> trouble = standstill.map(Standstill::trouble).or(this::lesserTrouble);
+    Optional<HealthIssue> issue = outage.map(Outage::issue).or(this::nonBlockingIssue);
     return new HealthSnapshot(
         state,
-        trouble.map(HealthIssue::problem),
-        trouble.map(HealthIssue::detail),
+        issue.map(HealthIssue::problem),
+        issue.map(HealthIssue::detail),
         engine.attempts(attempt -> true).size() + reconciling.open().count(),
-        parts.attempts().places(),
-        parts.attempts().stuck().size());
+        context.attempts().slots(),
+        context.attempts().stuck().size());
   }
 
-  private record Standstill(State state, HealthIssue trouble) {}
+  private record Outage(State state, HealthIssue issue) {}
 
-  /** Returns why the host takes no Work although it should. */
-  private Optional<Standstill> standstill() {
+  /** Returns the failure that prevents the worker from claiming jobs, if any. */
+  private Optional<Outage> outage() {
     return loops()
         .filter(Loop::hasDied)
         .findFirst()
-        .map(dead -> stale("the thread " + dead.name() + " has ended"))
-        .or(() -> troubles().findFirst().map(DefaultWorker::standstill))
+        .map(dead -> stalled("the thread " + dead.name() + " terminated unexpectedly"))
+        .or(() -> issues().findFirst().map(DefaultWorker::outage))
         .or(this::longWait)
         .or(
             () ->
                 stuckCalls()
-                    .filter(any -> parts.attempts().areAllStuck(staleNanos()))
-                    .map(trouble -> new Standstill(State.STALLED, trouble)));
+                    .filter(any -> context.attempts().areAllStuck(stalledNanos()))
+                    .map(issue -> new Outage(State.STALLED, issue)));
   }
 
   /**
-   * A step waits for a lock, the server, a pool or a {@link dev.handofffence.WorkListener}: worth a
-   * word long before it is stale.
+   * Detects a loop that is blocked on a lock, the server, a pool or a {@link
+   * dev.handofffence.WorkListener}, well before the stall threshold.
    */
-  private Optional<Standstill> longWait() {
+  private Optional<Outage> longWait() {
     return loops()
-        .filter(each -> each.nanosInStep() > Math.min(LONG_WAIT_NANOS, staleNanos()))
-        .max(Comparator.comparingLong(Loop::nanosInStep))
+        .filter(each -> each.nanosInIteration() > Math.min(LONG_WAIT_NANOS, stalledNanos()))
+        .max(Comparator.comparingLong(Loop::nanosInIteration))
         .map(
             slow -> {
-              String observed =
-                  "the thread " + slow.name() + " waits for the database or a listener";
-              return slow.nanosInStep() > staleNanos()
-                  ? stale(observed)
-                  : standstill(new HealthIssue(Problem.STORE_BUSY, observed));
+              String detail =
+                  "the thread " + slow.name() + " is blocked on the database or a listener";
+              return slow.nanosInIteration() > stalledNanos()
+                  ? stalled(detail)
+                  : outage(new HealthIssue(Problem.STORE_BUSY, detail));
             });
   }
 
-  private long staleNanos() {
-    return options.stallThreshold().toNanos();
+  private long stalledNanos() {
+    return config.stallThreshold().toNanos();
   }
 
-  private static Standstill stale(String observed) {
-    return new Standstill(State.STALLED, new HealthIssue(Problem.WORKER_STALLED, observed));
+  private static Outage stalled(String detail) {
+    return new Outage(State.STALLED, new HealthIssue(Problem.WORKER_STALLED, detail));
   }
 
-  private static Standstill standstill(HealthIssue trouble) {
-    boolean passes =
-        trouble.problem() == Problem.STORE_UNAVAILABLE || trouble.problem() == Problem.STORE_BUSY;
-    return new Standstill(passes ? State.UNAVAILABLE : State.INCOMPATIBLE, trouble);
+  private static Outage outage(HealthIssue issue) {
+    boolean isTransient =
+        issue.problem() == Problem.STORE_UNAVAILABLE || issue.problem() == Problem.STORE_BUSY;
+    return new Outage(isTransient ? State.UNAVAILABLE : State.INCOMPATIBLE, issue);
   }
 
   private Stream<Loop> loops() {
-    return Stream.concat(Stream.of(presence.loop(), loop), engine.loops().stream());
+    return Stream.concat(Stream.of(heartbeat.loop(), loop), engine.loops().stream());
   }
 
-  private Stream<HealthIssue> troubles() {
+  private Stream<HealthIssue> issues() {
     return loops().map(Loop::issue).filter(Objects::nonNull);
   }
 
-  /** Returns what is wrong while Work is taken all the same. */
-  private Optional<HealthIssue> lesserTrouble() {
+  /** Returns an issue that does not prevent claiming, if any. */
+  private Optional<HealthIssue> nonBlockingIssue() {
     return stuckCalls()
-        .or(() -> parts.questions().trouble())
+        .or(() -> context.activeReconciliations().issue())
         .or(() -> Optional.ofNullable(reconciling.loop().issue()))
-        .or(() -> notices.trouble());
+        .or(() -> completions.issue());
   }
 
   private Optional<HealthIssue> stuckCalls() {
-    List<Attempt> stuck = parts.attempts().stuck();
+    List<Attempt> stuck = context.attempts().stuck();
     return stuck.isEmpty()
         ? Optional.empty()
-        : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, parts.attempts().describe(stuck)));
+        : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, context.attempts().describe(stuck)));
   }
 
   private boolean hasStopped() {
@@ -238,76 +234,76 @@ final class DefaultWorker implements Worker {
   }
 
   private synchronized boolean isDraining() {
-    return drains || presence.drainRequested();
+    return draining || heartbeat.drainRequested();
   }
 
   @Override
-  public boolean drain(Duration patience) {
+  public boolean drain(Duration timeout) {
     beginToDrain();
-    return awaitEnd(patience);
+    return awaitEnd(timeout);
   }
 
-  /** Fires the tokens of what runs, and waits for its end; returns whether it came in time. */
-  private void stopNow(Duration patience) {
+  /** Cancels all running calls and waits for them. */
+  private void stopNow(Duration timeout) {
     synchronized (this) {
-      long at = System.nanoTime() + patience.toNanos();
-      givesUpAt = at - givesUpAt < 0 ? at : givesUpAt;
+      long at = System.nanoTime() + timeout.toNanos();
+      stopDeadline = at - stopDeadline < 0 ? at : stopDeadline;
     }
     beginToDrain();
     engine.cancelAll();
-    parts.signals().execute(stop::cancel);
-    awaitEnd(patience.plus(GRACE).plus(GRACE));
+    context.signals().execute(stop::cancel);
+    awaitEnd(timeout.plus(GRACE).plus(GRACE));
   }
 
   @Override
   public void close() {
-    if (!drain(options.drainTimeout())) {
-      stopNow(options.stopTimeout());
+    if (!drain(config.drainTimeout())) {
+      stopNow(config.stopTimeout());
     }
   }
 
-  private boolean awaitEnd(Duration most) {
-    return Threads.await(ended, most) && !gaveUp;
+  private boolean awaitEnd(Duration timeout) {
+    return Threads.await(ended, timeout) && !timedOut;
   }
 
   private synchronized void beginToDrain() {
-    if (!drains) {
-      Threads.start("stop", this::end);
-      drains = true; // not before: where no thread can be started, the next call tries again
-      takeNoMore();
+    if (!draining) {
+      Threads.start("stop", this::shutDown);
+      draining = true; // set afterward, so that the next call retries if thread creation fails
+      stopClaiming();
     }
   }
 
-  private void takeNoMore() {
-    engine.tally().drain();
+  private void stopClaiming() {
+    engine.stats().drain();
     loop.stop();
     reconciling.loop().stop();
-    notices.loop().stop();
+    completions.loop().stop();
   }
 
   /**
-   * Takes nothing more, waits for the attempts and ends the threads. None of this waits for the
-   * database or a pool, so the end is bounded by what the caller has asked for.
+   * Stops claiming, waits for the attempts and stops the threads. Never accesses the database or a
+   * pool, so the caller's timeout also holds during an outage.
    */
-  private void end() {
-    takeNoMore();
+  private void shutDown() {
+    stopClaiming();
     boolean isDone = false;
-    while (!isDone && givesUpAt - System.nanoTime() > 0) {
-      parts.attempts().handBackWaiting(engine);
-      isDone = engine.tally().open().awaitNone(LOOK_NANOS) && reconciling.open().count() == 0;
+    while (!isDone && stopDeadline - System.nanoTime() > 0) {
+      context.attempts().releasePrefetched(engine);
+      isDone = engine.stats().open().awaitNone(RECHECK_NANOS) && reconciling.open().count() == 0;
     }
     if (!isDone) {
-      gaveUp = true;
+      timedOut = true;
       LOG.warn(
-          "{} attempts and {} reconcilers did not end in time; recovery decides about their Work",
+          "{} attempts and {} reconcilers did not finish before stopTimeout; their jobs are left to recovery",
           engine.attempts(attempt -> true).size(),
           reconciling.open().count());
     }
-    presence.loop().stop();
+    heartbeat.loop().stop();
     engine.stop(GRACE);
     loop.join(GRACE);
-    presence.loop().join(GRACE);
-    notices.loop().join(GRACE);
+    heartbeat.loop().join(GRACE);
+    completions.loop().join(GRACE);
     ended.countDown();
   }
 }

@@ -16,207 +16,202 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections and threads of a host or a pass: four connections, the threads that renew leases and
- * record reports, and the attempts that it answers for. Thread-safe.
+ * Owns the four connections, the lease renewer and the outcome writer of one background worker or
+ * one {@code runOnce} call. Thread-safe.
  */
 final class Engine {
 
   private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-  private final WorkerContext parts;
+  private final WorkerContext context;
   private final StoreConnection runtime;
   private final StoreConnection dispatcher;
-  private final StoreConnection reporting;
-  private final StoreConnection renewing;
-  private final OutcomeWriter reports;
+  private final StoreConnection outcomeConnection;
+  private final StoreConnection renewal;
+  private final OutcomeWriter outcomes;
   private final LeaseRenewer renewer;
-  private final RunStats tally = new RunStats();
-  private final boolean isOfAHost;
-  private final Runnable onNotice;
+  private final RunStats stats = new RunStats();
+  private final boolean isBackground;
+  private final Runnable onCompletion;
   private final Runnable onReady;
 
   private volatile boolean started;
-  private volatile boolean cancelled;
+  private volatile boolean canceled;
 
   /**
-   * Opens and starts nothing yet.
+   * Creates an engine without connecting.
    *
-   * @param isOfAHost whether it goes on until it is stopped; a pass ends by itself
-   * @param onNotice runs when an attempt has ended its Work and the application is to be told
-   * @param onReady runs when an attempt has ended and its Work is ready again, now or later
+   * @param isBackground false for {@code runOnce}
+   * @param onCompletion called when an outcome creates a completion event
+   * @param onReady called when an outcome schedules another attempt
    */
-  Engine(WorkerContext parts, boolean isOfAHost, Runnable onNotice, Runnable onReady) {
-    WorkerConfig options = parts.options();
-    this.parts = parts;
-    this.isOfAHost = isOfAHost;
-    this.onNotice = onNotice;
+  Engine(WorkerContext context, boolean isBackground, Runnable onCompletion, Runnable onReady) {
+    WorkerConfig config = context.config();
+    this.context = context;
+    this.isBackground = isBackground;
+    this.onCompletion = onCompletion;
     this.onReady = onReady;
-    this.runtime = new StoreConnection(options.runtimeDataSource());
-    this.dispatcher = new StoreConnection(options.dispatcherDataSource());
-    this.reporting = new StoreConnection(options.runtimeDataSource());
-    this.renewing = new StoreConnection(options.runtimeDataSource());
-    this.reports = new OutcomeWriter(parts.leases(), reporting, isOfAHost);
-    this.renewer = new LeaseRenewer(this, parts.leases(), renewing);
+    this.runtime = new StoreConnection(config.runtimeDataSource());
+    this.dispatcher = new StoreConnection(config.dispatcherDataSource());
+    this.outcomeConnection = new StoreConnection(config.runtimeDataSource());
+    this.renewal = new StoreConnection(config.runtimeDataSource());
+    this.outcomes = new OutcomeWriter(context.leases(), outcomeConnection, isBackground);
+    this.renewer = new LeaseRenewer(this, context.leases(), renewal);
   }
 
   /**
-   * Opens the connections of the taking thread, which calls this, and at the first time also those
-   * of the other threads: none may be missing when the first lease needs it.
+   * Opens the claim thread's connections. The first call also opens those of the other threads, so
+   * that no lease is acquired without a connection to renew it.
    */
   void open() throws SQLException {
     runtime.open();
     dispatcher.open();
     if (!started) {
-      reporting.open();
-      renewing.open();
+      outcomeConnection.open();
+      renewal.open();
       loops().forEach(Loop::start);
       started = true;
     }
   }
 
-  /** Whether all connections are open and all threads make progress: otherwise nothing is taken. */
-  boolean isWhole() {
+  /** Whether all connections are open and all loops are healthy. */
+  boolean isHealthy() {
     return started
         && runtime.isOpen()
         && dispatcher.isOpen()
-        && reporting.isOpen()
-        && renewing.isOpen()
-        && trouble().isEmpty()
+        && outcomeConnection.isOpen()
+        && renewal.isOpen()
+        && issue().isEmpty()
         && loops().stream().noneMatch(Loop::hasDied);
   }
 
-  /** Returns why a thread beside the taking one makes no progress. */
-  Optional<HealthIssue> trouble() {
+  /** Returns the current failure of the outcome writer or lease renewer, if any. */
+  Optional<HealthIssue> issue() {
     return loops().stream().map(Loop::issue).filter(Objects::nonNull).findFirst();
   }
 
   List<Loop> loops() {
-    return Stream.concat(Stream.of(reports.loop()), renewer.loops().stream()).toList();
+    return Stream.concat(Stream.of(outcomes.loop()), renewer.loops().stream()).toList();
   }
 
-  boolean isOfAHost() {
-    return isOfAHost;
+  boolean isBackground() {
+    return isBackground;
   }
 
-  WorkerContext parts() {
-    return parts;
+  WorkerContext context() {
+    return context;
   }
 
-  /** Returns the connection with the runtime's login of the thread that takes. */
+  /** Returns the claim thread's runtime connection. */
   StoreConnection runtime() {
     return runtime;
   }
 
-  /** Returns the connection with the dispatcher's login of the thread that takes. */
+  /** Returns the claim thread's dispatcher connection. */
   StoreConnection dispatcher() {
     return dispatcher;
   }
 
-  RunStats tally() {
-    return tally;
+  RunStats stats() {
+    return stats;
   }
 
-  /** Returns the engine's attempts that have not ended and are like this. */
+  /** Returns this engine's unfinished attempts that match a condition. */
   List<Attempt> attempts(Predicate<Attempt> condition) {
-    return parts.attempts().current().stream()
+    return context.attempts().current().stream()
         .filter(attempt -> attempt.engine() == this && condition.test(attempt))
         .toList();
   }
 
   /**
-   * Begins to answer for a claim.
+   * Starts tracking a claim and renewing its lease.
    *
-   * @return false when an earlier attempt of the Work has not ended in this process
+   * @return false if an earlier attempt of the job is unfinished in this worker
    */
   boolean hold(Attempt attempt) {
-    tally.taken();
-    boolean isOnly = parts.attempts().add(attempt);
+    stats.recordClaim();
+    boolean isOnly = context.attempts().add(attempt);
     renewer.hold(attempt);
-    if (cancelled) {
-      attempt.cancel(); // no code of the application listens yet
+    if (canceled) {
+      attempt.cancel(); // no application callback is registered yet
     }
     return isOnly;
   }
 
-  /** Calls the application's code, on a thread of the application's. */
   void invoke(Attempt attempt) {
-    parts.invoker().invoke(attempt);
+    context.invoker().invoke(attempt);
   }
 
-  /** Takes over an attempt that has its report. */
+  /** Queues the attempt's outcome for recording. */
   void ended(Attempt attempt) {
-    reports.add(attempt);
+    outcomes.add(attempt);
   }
 
   /**
-   * Counts an attempt that has ended.
+   * Stops tracking an attempt and notifies listeners.
    *
-   * @param next what follows; null when its report will not be recorded, so that recovery decides
+   * @param next the job's new state; null if the outcome was dropped and is left to lease recovery
    */
   void closed(Attempt attempt, @Nullable NextState next) {
     if (!attempt.isRunning()) {
-      parts.attempts().remove(attempt);
+      context.attempts().remove(attempt);
     }
     if (attempt.close()) {
       if (next != null) {
-        parts.events().ended(attempt, next);
-        tell(attempt, next);
+        context.events().ended(attempt, next);
+        wakeLoops(attempt, next);
       }
-      tally.ended(next);
+      stats.ended(next);
     }
   }
 
-  private void tell(Attempt attempt, NextState next) {
+  private void wakeLoops(Attempt attempt, NextState next) {
     WorkState state = next.state();
     if (state == WorkState.READY) {
       onReady.run();
     } else if (state != null
         && state.isTerminal()
         && attempt.contract().definition().notifiesOnCompletion()) {
-      onNotice.run();
+      onCompletion.run();
     }
   }
 
-  /** Stops one executor, without waiting for its reaction. */
+  /** Cancels an attempt's token asynchronously, because its callbacks may block. */
   void cancel(Attempt attempt) {
-    parts
+    context
         .signals()
         .execute(
             () -> {
               try {
                 attempt.cancel();
-              } catch (RuntimeException e) { // of the application; its message may carry anything
+              } catch (RuntimeException e) {
                 LOG.warn(
-                    "Work {}: an action on its token threw {}",
+                    "Job {}: a cancellation callback threw {}",
                     attempt.workId(),
                     Failures.describe(e));
               }
             });
   }
 
-  /** Stops all executors, and those that are still to come. */
+  /** Cancels all current and future attempts. */
   void cancelAll() {
-    cancelled = true;
+    canceled = true;
     attempts(attempt -> true).forEach(this::cancel);
   }
 
-  /** Gives the connections of the taking thread back, on that thread. */
-  void endTaking() {
+  /** Closes the claim thread's connections. Must be called on that thread. */
+  void endClaiming() {
     runtime.close();
     dispatcher.close();
     if (!started) {
-      reporting.close();
-      renewing.close();
+      outcomeConnection.close();
+      renewal.close();
     }
   }
 
-  /**
-   * Ends the threads; each gives its connection back itself.
-   *
-   * @param most how long to wait for them; a thread that waits for its connection ends later
-   */
-  void stop(Duration most) {
-    long until = System.nanoTime() + most.toNanos();
+  /** Stops the loops and waits for them. Each loop closes its own connection. */
+  void stop(Duration timeout) {
+    long until = System.nanoTime() + timeout.toNanos();
     loops().forEach(Loop::stop);
     loops().forEach(loop -> loop.join(Duration.ofNanos(until - System.nanoTime())));
   }

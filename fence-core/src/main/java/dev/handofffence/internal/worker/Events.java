@@ -10,7 +10,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the application's listeners about attempts. */
+/** Publishes attempt events to the {@link WorkListener}. */
 final class Events {
 
   private final WorkListener listener;
@@ -19,7 +19,7 @@ final class Events {
     this.listener = listener;
   }
 
-  private record Fact(
+  private record AttemptEvent(
       String contract,
       String scope,
       UUID workId,
@@ -31,49 +31,49 @@ final class Events {
       implements WorkListener.Event {}
 
   void started(Attempt attempt) {
-    long waited = attempt.work().waitedNanos() + attempt.nanosSinceTake();
-    tell(listener::onAttemptStarted, attempt, WorkState.LEASED, null, waited);
+    long waited = attempt.work().waitedNanos() + attempt.nanosSinceClaim();
+    publish(listener::onAttemptStarted, attempt, WorkState.LEASED, null, waited);
   }
 
-  void decided(Attempt attempt, String code, long tookNanos) {
-    tell(listener::onHandoff, attempt, WorkState.LEASED, code, tookNanos);
+  void decided(Attempt attempt, String code, long elapsedNanos) {
+    publish(listener::onHandoff, attempt, WorkState.LEASED, code, elapsedNanos);
   }
 
-  void exited(Attempt attempt, long tookNanos) {
-    tell(listener::onAttemptFinished, attempt, WorkState.LEASED, attempt.code(), tookNanos);
+  void exited(Attempt attempt, long elapsedNanos) {
+    publish(listener::onAttemptFinished, attempt, WorkState.LEASED, attempt.code(), elapsedNanos);
   }
 
   void lost(Attempt attempt) {
-    tell(listener::onLeaseLost, attempt, null, null, 0);
+    publish(listener::onLeaseLost, attempt, null, null, 0);
   }
 
-  /** Tells how an attempt was recorded; not what was handed back without having begun. */
+  /** Publishes a recorded outcome, unless the executor was never called. */
   void ended(Attempt attempt, NextState next) {
-    if (attempt.hasBegun()) {
-      tell(
+    if (attempt.wasCalled()) {
+      publish(
           listener::onOutcomeRecorded,
           attempt,
           next.state(),
           attempt.code(),
-          attempt.nanosSinceTake());
+          attempt.nanosSinceClaim());
     }
   }
 
-  private static void tell(
+  private static void publish(
       Consumer<WorkListener.Event> event,
       Attempt attempt,
       @Nullable WorkState state,
       @Nullable String code,
-      long tookNanos) {
+      long elapsedNanos) {
     event.accept(
-        new Fact(
+        new AttemptEvent(
             attempt.terms().name(),
             attempt.claim().scope(),
             attempt.workId(),
             attempt.claim().attempt(),
             Optional.ofNullable(state),
             Optional.ofNullable(code),
-            Duration.ofNanos(tookNanos),
+            Duration.ofNanos(elapsedNanos),
             attempt.work().headers()));
   }
 }

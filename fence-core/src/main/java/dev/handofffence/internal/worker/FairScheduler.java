@@ -17,44 +17,38 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * Whose turn it is. The backlogs that are known to have Work give one after the other: a backlog is
- * the Work of one contract in one scope, of which the most urgent lane goes first. For one thread.
+ * Schedules backlogs round-robin. A backlog holds the jobs of one contract in one scope, with one
+ * partition per priority; the highest priority goes first. Not thread-safe.
  *
- * <p>The worker remembers how far it has come in a lane, so that a take does not pass what was
- * taken before and is not cleaned away yet.
+ * <p>A cursor per partition lets claims skip dead index entries that have not been vacuumed yet.
  */
 final class FairScheduler {
 
-  /** Lanes of one take. */
-  private static final int MOST_LANES = 8;
+  /** The maximum number of partitions per claim. */
+  private static final int MAX_PARTITIONS = 8;
 
-  /** Acceptances may commit late: now and then a take begins a second earlier. */
+  /** An enqueue can commit behind the cursor, so claims periodically rewind by this much. */
   private static final long STEP_BACK_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   private static final long STEP_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Work that was handed back keeps its time: once a second a take begins at the start. */
+  /** A released job keeps its due time, so claims rescan the partition at this interval. */
   private static final long RESTART_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Takes from the start of a lane may cost a hundredth of the time. */
-  private static final int RESTART_SHARE = 100;
+  /** Rescans use at most about 1/100 of the time. */
+  private static final int RESCAN_COST_FACTOR = 100;
 
   private final LongSupplier nanos;
   private final Map<Key, Backlog> backlogs = new HashMap<>();
   private final ArrayDeque<Backlog> order = new ArrayDeque<>();
-  private final List<Backlog> asked = new ArrayList<>(MOST_LANES);
+  private final List<Backlog> selected = new ArrayList<>(MAX_PARTITIONS);
 
-  /** Lanes that have run dry, the last one first: where new Work is likely. */
-  private final ArrayDeque<Position> dry = new ArrayDeque<>(MOST_LANES + 1);
+  /** Recently emptied partitions, newest first. New jobs are most likely to arrive there. */
+  private final ArrayDeque<Position> recentlyEmptied = new ArrayDeque<>(MAX_PARTITIONS + 1);
 
   private long restartPause = RESTART_NANOS;
   private boolean restarts;
 
-  /**
-   * Knows no lane yet.
-   *
-   * @param nanos as {@link System#nanoTime()}
-   */
   FairScheduler(LongSupplier nanos) {
     this.nanos = nanos;
   }
@@ -65,28 +59,28 @@ final class FairScheduler {
   private static final class Backlog {
 
     final Key key;
-    final TreeMap<Short, Position> lanes = new TreeMap<>();
-    int given;
+    final TreeMap<Short, Position> partitions = new TreeMap<>();
+    int claimedCount;
 
     Backlog(Key key) {
       this.key = key;
     }
 
     Position first() {
-      return lanes.firstEntry().getValue();
+      return partitions.firstEntry().getValue();
     }
   }
 
-  /** How far the worker has come in a lane. */
+  /** The cursor of one partition. */
   private static final class Position {
 
-    final Partition lane;
+    final Partition partition;
     long reached = PartitionCursor.FIRST;
     long restartedAt;
     long steppedBackAt;
 
-    Position(Partition lane, long now) {
-      this.lane = lane;
+    Position(Partition partition, long now) {
+      this.partition = partition;
       this.restartedAt = now;
       this.steppedBackAt = now;
     }
@@ -96,35 +90,38 @@ final class FairScheduler {
     return order.isEmpty();
   }
 
-  /** Returns the contract whose turn it is; there must be one. */
+  /** Returns the contract of the next backlog. The scheduler must not be empty. */
   long nextContract() {
     return order.getFirst().key.contractKey;
   }
 
-  /** Adds what a look has found; backlogs that were not known go first, the most urgent before. */
+  /** Adds the result of a poll. New backlogs go to the front, ordered by priority. */
   void add(List<Partition> found) {
     List<Backlog> added = new ArrayList<>();
-    for (Partition lane : found) {
-      Backlog backlog = backlog(lane, added);
-      backlog.lanes.computeIfAbsent(lane.rank(), rank -> new Position(lane, nanos.getAsLong()));
+    for (Partition partition : found) {
+      Backlog backlog = backlog(partition, added);
+      backlog.partitions.computeIfAbsent(
+          partition.rank(), rank -> new Position(partition, nanos.getAsLong()));
     }
-    added.sort(Comparator.comparingInt(backlog -> backlog.first().lane.rank()));
+    added.sort(Comparator.comparingInt(backlog -> backlog.first().partition.rank()));
     Collections.reverse(added);
     added.forEach(order::addFirst);
   }
 
-  /** Adds the lanes that have run dry lately: a notification says that there may be Work. */
+  /** Reactivates recently emptied partitions after a notification. */
   void expectWork() {
-    for (Position position : dry) {
-      backlog(position.lane, order).lanes.putIfAbsent(position.lane.rank(), position);
+    for (Position position : recentlyEmptied) {
+      backlog(position.partition, order)
+          .partitions
+          .putIfAbsent(position.partition.rank(), position);
     }
-    dry.clear();
+    recentlyEmptied.clear();
   }
 
-  /** Returns the backlog of a lane; a new one is added to these. */
-  private Backlog backlog(Partition lane, Collection<Backlog> added) {
+  /** Returns a partition's backlog. If it is new, also appends it to {@code added}. */
+  private Backlog backlog(Partition partition, Collection<Backlog> added) {
     return backlogs.computeIfAbsent(
-        new Key(lane.contractKey(), lane.scopeKey()),
+        new Key(partition.contractKey(), partition.scopeKey()),
         key -> {
           Backlog backlog = new Backlog(key);
           added.add(backlog);
@@ -133,23 +130,23 @@ final class FairScheduler {
   }
 
   /**
-   * Returns the lanes of the next take, all of one contract's kind; {@link #recordClaims} says what
-   * became of it.
+   * Returns the partitions for the next claim. Pass the result of that claim to {@link
+   * #recordClaims}.
    *
-   * @param isOfThisKind whether a contract may be taken from together with the first one
+   * @param isCompatible whether a contract can share a batch with the first one
    */
-  List<PartitionCursor> next(LongPredicate isOfThisKind) {
-    asked.clear();
+  List<PartitionCursor> next(LongPredicate isCompatible) {
+    selected.clear();
     restarts = false;
-    List<PartitionCursor> lanes = new ArrayList<>(MOST_LANES);
+    List<PartitionCursor> partitions = new ArrayList<>(MAX_PARTITIONS);
     for (Backlog backlog : order) {
-      if (asked.size() == MOST_LANES || !isOfThisKind.test(backlog.key.contractKey)) {
+      if (selected.size() == MAX_PARTITIONS || !isCompatible.test(backlog.key.contractKey)) {
         break;
       }
-      asked.add(backlog);
-      lanes.add(new PartitionCursor(backlog.first().lane, start(backlog.first())));
+      selected.add(backlog);
+      partitions.add(new PartitionCursor(backlog.first().partition, start(backlog.first())));
     }
-    return lanes;
+    return partitions;
   }
 
   private long start(Position position) {
@@ -166,33 +163,33 @@ final class FairScheduler {
   }
 
   /**
-   * Takes note of what the lanes gave. One that gave all it was asked for goes to the end. One that
-   * gave less has run dry, and is forgotten until a look finds it again. One that was not reached,
-   * since the places ran out before it, keeps its turn.
+   * Advances the schedule after a claim. A partition that filled its quota moves to the back. One
+   * that did not is dropped until a poll finds it again. One that the claim did not reach keeps its
+   * position.
    *
-   * @param places how many Works were asked for
-   * @param mostOfALane how many of one lane at most
-   * @param tookNanos how long the take took
+   * @param slots the number of jobs requested
+   * @param maxPerPartition the quota of each partition
+   * @param elapsedNanos the duration of the claim query
    */
-  void recordClaims(List<ClaimedWork> taken, int places, int mostOfALane, long tookNanos) {
-    taken.forEach(this::count);
+  void recordClaims(List<ClaimedWork> claimed, int slots, int maxPerPartition, long elapsedNanos) {
+    claimed.forEach(this::count);
     if (restarts) {
-      restartPause = Math.max(RESTART_NANOS, RESTART_SHARE * tookNanos);
+      restartPause = Math.max(RESTART_NANOS, RESCAN_COST_FACTOR * elapsedNanos);
     }
-    boolean ranOut = taken.size() >= places;
-    int reached = asked.size();
-    while (ranOut && reached > 0 && asked.get(reached - 1).given == 0) {
+    boolean ranOut = claimed.size() >= slots;
+    int reached = selected.size();
+    while (ranOut && reached > 0 && selected.get(reached - 1).claimedCount == 0) {
       reached--;
     }
-    int left = places;
-    for (Backlog backlog : asked.subList(0, reached)) {
+    int left = slots;
+    for (Backlog backlog : selected.subList(0, reached)) {
       order.removeFirst();
-      if (backlog.given < Math.min(mostOfALane, left)) {
-        rest(backlog.lanes.pollFirstEntry().getValue());
+      if (backlog.claimedCount < Math.min(maxPerPartition, left)) {
+        markEmpty(backlog.partitions.pollFirstEntry().getValue());
       }
-      left -= backlog.given;
-      backlog.given = 0;
-      if (backlog.lanes.isEmpty()) {
+      left -= backlog.claimedCount;
+      backlog.claimedCount = 0;
+      if (backlog.partitions.isEmpty()) {
         backlogs.remove(backlog.key);
       } else {
         order.addLast(backlog);
@@ -200,18 +197,18 @@ final class FairScheduler {
     }
   }
 
-  private void rest(Position position) {
-    dry.addFirst(position);
-    if (dry.size() > MOST_LANES) {
-      dry.removeLast();
+  private void markEmpty(Position position) {
+    recentlyEmptied.addFirst(position);
+    if (recentlyEmptied.size() > MAX_PARTITIONS) {
+      recentlyEmptied.removeLast();
     }
   }
 
   private void count(ClaimedWork work) {
-    for (Backlog backlog : asked) {
+    for (Backlog backlog : selected) {
       Position position = backlog.first();
-      if (position.lane.equals(work.partition())) {
-        backlog.given++;
+      if (position.partition.equals(work.partition())) {
+        backlog.claimedCount++;
         position.reached = Math.max(position.reached, work.dueAt());
       }
     }

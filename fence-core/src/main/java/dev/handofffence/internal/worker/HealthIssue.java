@@ -7,16 +7,16 @@ import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.sql.SqlFailure;
 
 /**
- * Why a step of a worker does not succeed.
+ * A failure that affects a worker's health.
  *
- * @param detail what was seen: a fixed text, a code or the name of a class, never a message
+ * @param detail a constant, a code or a class name; never an exception message
  */
 record HealthIssue(Problem problem, String detail) {
 
-  /** Names a failure by its kind, its SQLSTATE or its class. */
   static HealthIssue of(Throwable failure) {
     if (failure instanceof UnusableStoreException unusable) {
-      return new HealthIssue(unusable.problem(), unusable.detail().orElse("the store's own row"));
+      return new HealthIssue(
+          unusable.problem(), unusable.detail().orElse("see table durable.store"));
     }
     FailureKind kind = FailureKind.of(failure);
     Problem problem =
@@ -28,7 +28,6 @@ record HealthIssue(Problem problem, String detail) {
         kind == FailureKind.OTHER ? Failures.describe(failure) : SqlFailure.detail(failure));
   }
 
-  /** Returns what to log. */
   String text() {
     return problem.code() + ", " + detail;
   }

@@ -4,7 +4,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.worker.WorkerHealth;
 import java.util.Optional;
 
-/** How a host is. */
+/** An immutable {@link WorkerHealth}. */
 record HealthSnapshot(
     State state,
     Optional<Problem> problem,

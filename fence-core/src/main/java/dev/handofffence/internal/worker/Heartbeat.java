@@ -14,61 +14,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers a worker, reports that it is alive, and listens for notifications, from one thread on
- * one connection of its own. Each report also proves that the listening session lives. Thread-safe.
+ * Registers the worker, sends heartbeats and listens for notifications. These share one thread and
+ * connection, so each heartbeat also checks the LISTEN session. Thread-safe.
  */
 final class Heartbeat {
 
   private static final Logger LOG = LoggerFactory.getLogger(Heartbeat.class);
 
-  private static final int LIFE_IN_HEARTBEATS = 4;
+  private static final int TTL_IN_HEARTBEATS = 4;
 
-  /** How long the thread, while it listens, hears nothing else. */
-  private static final Duration SLICE = Duration.ofMillis(100);
+  /** The maximum time to block while waiting for notifications. */
+  private static final Duration LISTEN_TIMEOUT = Duration.ofMillis(100);
 
-  private static final Duration PATIENCE_AT_THE_END = Duration.ofSeconds(1);
+  private static final Duration DEREGISTER_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final Set<String> STEPS_AROUND = Set.of("SUPERUSER", "BYPASSRLS");
+  private static final Set<String> BYPASS_ATTRIBUTES = Set.of("SUPERUSER", "BYPASSRLS");
 
   private final StoreIdentity store;
   private final StoreConnection connection;
-  private final WorkerSql.Self self;
-  private final WorkerConfig options;
-  private final BooleanSupplier hasNothingToDo;
-  private final Runnable onNews;
+  private final WorkerSql.Identity self;
+  private final WorkerConfig config;
+  private final BooleanSupplier isWaitingForJobs;
+  private final Runnable onWake;
   private final NotificationLimit limit = new NotificationLimit(System::nanoTime);
-  private final Loop loop = new Loop("presence", "Reporting to the store", this::step, this::end);
+  private final Loop loop = new Loop("heartbeat", "Sending a heartbeat", this::iterate, this::end);
 
   private volatile boolean registered;
   private volatile boolean drainRequested;
 
-  /** These belong to the thread. */
-  private long reportAt = System.nanoTime();
+  /** This and the following fields are confined to the loop's thread. */
+  private long nextHeartbeatAt = System.nanoTime();
 
   private boolean isNotified;
 
-  /** When the last report was sent: acceptance believes in it for the life of this worker. */
-  private long reportedAt = System.nanoTime();
+  /** When the last heartbeat was sent. Notifications stop once its TTL has elapsed. */
+  private long lastHeartbeatAt = System.nanoTime();
 
-  private boolean knowsItsRole;
+  private boolean roleChecked;
 
   /**
-   * Starts nothing yet.
+   * Creates a heartbeat without starting it.
    *
-   * @param hasNothingToDo whether the worker should be notified of new Work
-   * @param onNews runs on the thread when there may be Work, or something has changed
+   * @param isWaitingForJobs whether the worker wants notifications of new jobs
+   * @param onWake called when jobs may be available or the drain request has changed
    */
-  Heartbeat(WorkerConfig options, BooleanSupplier hasNothingToDo, Runnable onNews) {
-    this.store = options.store();
-    this.connection = new StoreConnection(options.runtimeDataSource());
+  Heartbeat(WorkerConfig config, BooleanSupplier isWaitingForJobs, Runnable onWake) {
+    this.store = config.store();
+    this.connection = new StoreConnection(config.runtimeDataSource());
     this.self =
-        new WorkerSql.Self(
-            options.workerId(),
-            options.name(),
-            options.heartbeatInterval().multipliedBy(LIFE_IN_HEARTBEATS));
-    this.options = options;
-    this.hasNothingToDo = hasNothingToDo;
-    this.onNews = onNews;
+        new WorkerSql.Identity(
+            config.workerId(),
+            config.name(),
+            config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
+    this.config = config;
+    this.isWaitingForJobs = isWaitingForJobs;
+    this.onWake = onWake;
   }
 
   Loop loop() {
@@ -79,67 +79,62 @@ final class Heartbeat {
     return registered;
   }
 
-  /** Whether an operator asked this worker to take no more Work. */
   boolean drainRequested() {
     return drainRequested;
   }
 
-  private long step() throws SQLException {
+  private long iterate() throws SQLException {
     boolean notify =
-        options.useNotifications() && hasNothingToDo.getAsBoolean() && !limit.isExceeded();
+        config.useNotifications() && isWaitingForJobs.getAsBoolean() && !limit.isExceeded();
     if (!connection.isOpen()) {
-      isNotified = false; // a new session has heard nothing
-      reportAt = System.nanoTime();
+      isNotified = false; // a new session may have missed notifications
+      nextHeartbeatAt = System.nanoTime();
     }
-    if (notify != isNotified || reportAt - System.nanoTime() <= 0) {
-      report(notify);
+    if (notify != isNotified || nextHeartbeatAt - System.nanoTime() <= 0) {
+      sendHeartbeat(notify);
     }
-    if (!options.useNotifications()) {
-      return Math.min(SLICE.toNanos(), reportAt - System.nanoTime());
+    if (!config.useNotifications()) {
+      return Math.min(LISTEN_TIMEOUT.toNanos(), nextHeartbeatAt - System.nanoTime());
     }
-    int heard = connection.inOneRoundTrip(c -> WakeSql.await(c, SLICE));
-    limit.heard(heard);
-    if (heard > 0) {
-      onNews.run();
+    int received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
+    limit.received(received);
+    if (received > 0) {
+      onWake.run();
     }
     return 0;
   }
 
-  private void report(boolean notify) throws SQLException {
+  private void sendHeartbeat(boolean notify) throws SQLException {
     long sentAt = System.nanoTime();
-    WorkerSql.Answer answer =
+    WorkerSql.HeartbeatResult result =
         connection.inOneRoundTrip(
-            c -> WorkerSql.report(c, store, self, notify, options.useNotifications()));
-    StoreCheck.require(answer.store(), store);
+            c -> WorkerSql.sendHeartbeat(c, store, self, notify, config.useNotifications()));
+    StoreCheck.require(result.store(), store);
 
-    reportAt =
-        System.nanoTime() + options.heartbeatInterval().toNanos(); // a refusal is asked about again
-    boolean wasNotified = isNotified && System.nanoTime() - reportedAt < self.life().toNanos();
-    boolean isNews =
-        !registered || drainRequested != answer.drainRequested() || (notify && !wasNotified);
-    reportedAt = sentAt;
+    nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
+    boolean wasNotified = isNotified && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
+    boolean changed =
+        !registered || drainRequested != result.drainRequested() || (notify && !wasNotified);
+    lastHeartbeatAt = sentAt;
     registered = true;
-    drainRequested = answer.drainRequested();
+    drainRequested = result.drainRequested();
     isNotified = notify;
-    warnOfPowers();
-    if (isNews) {
-      onNews.run(); // what was accepted before was not notified
+    warnIfPrivileged();
+    if (changed) {
+      onWake.run(); // jobs enqueued before this heartbeat sent no notification
     }
   }
 
-  /**
-   * A role that row-level security does not bind works all the same, and the mistake would stay
-   * unseen.
-   */
-  private void warnOfPowers() throws SQLException {
-    if (!knowsItsRole) {
+  /** Warns once if the role bypasses row-level security, which would otherwise go unnoticed. */
+  private void warnIfPrivileged() throws SQLException {
+    if (!roleChecked) {
       Set<String> powers = connection.inOneRoundTrip(RoleInspection::powers);
-      knowsItsRole = true;
-      powers.retainAll(STEPS_AROUND);
+      roleChecked = true;
+      powers.retainAll(BYPASS_ATTRIBUTES);
       if (!powers.isEmpty()) {
         LOG.warn(
-            "The runtime's role has {}: row-level security does not isolate scopes from it. Log in"
-                + " as a role without that power.",
+            "The runtime role has {}: row-level security does not isolate scopes from it. Connect"
+                + " as a role without that attribute.",
             String.join(", ", powers));
       }
     }
@@ -149,14 +144,14 @@ final class Heartbeat {
     try {
       if (connection.isOpen()) {
         connection.inOneRoundTrip(
-            PATIENCE_AT_THE_END,
+            DEREGISTER_TIMEOUT,
             c -> {
-              WorkerSql.leave(c, store, self);
+              WorkerSql.deregister(c, store, self);
               return true;
             });
       }
     } catch (SQLException | RuntimeException e) {
-      LOG.info("The worker could not say that it stopped: {}", Failures.describe(e));
+      LOG.info("Failed to mark the worker as stopped: {}", Failures.describe(e));
     } finally {
       connection.close();
     }

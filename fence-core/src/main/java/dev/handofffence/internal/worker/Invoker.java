@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the application's code for one attempt: decodes the payload, calls the executor with its
- * fence alive, and turns whatever it does into a report. Thread-safe.
+ * Runs one attempt: decodes the payload, calls the executor with an active fence, and converts its
+ * result or exception to an outcome. Thread-safe.
  *
- * <p>The permit is committed. Until the executor is called, nothing can have been sent; from then
- * on an outcome that is not known is never taken for a failure.
+ * <p>The permit is already committed. A failure before the executor is called has no effect. An
+ * exception after that point is ambiguous.
  */
 final class Invoker {
 
@@ -40,19 +40,18 @@ final class Invoker {
   private final Events events;
   private final int maxResultBytes;
 
-  Invoker(WorkerConfig options, Events events) {
+  Invoker(WorkerConfig config, Events events) {
     this.binder =
         InvocationBinder.open(
             MethodHandles.lookup(),
-            options.store(),
-            options.queue().fences(),
-            new StoreTransactionOutcomes(options.runtimeDataSource(), options.store()));
-    this.transactions = options.queue().transactions();
+            config.store(),
+            config.queue().fences(),
+            new StoreTransactionOutcomes(config.runtimeDataSource(), config.store()));
+    this.transactions = config.queue().transactions();
     this.events = events;
     this.maxResultBytes = options.queue().maxPayloadBytes();
   }
 
-  /** Runs the attempt's executor and says how it ended. Throws nothing. */
   void invoke(Attempt attempt) {
     invoke(attempt, attempt.contract());
   }
@@ -62,42 +61,41 @@ final class Invoker {
     if (call == null) {
       return;
     } else if (attempt.token().isCancelled()) {
-      attempt.ends(Exit.CLAIM_RELEASED, "stopped_before_it_began", null);
+      attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start", null);
       return;
     }
-    attempt.engine().tally().invoked();
+    attempt.engine().stats().invoked();
     attempt.called();
     long startedAt = System.nanoTime();
     events.started(attempt);
     try {
       WorkExit<R> exit = call.invocation.run(() -> contract.executor().execute(call.work));
-      report(attempt, contract.definition(), exit, call.invocation.wasPrepared());
+      applyExit(attempt, contract.definition(), exit, call.invocation.wasPrepared());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      unknown(attempt, "executor_interrupted", e);
-    } catch (Throwable e) { // also an Error: the effect may have happened
-      unknown(attempt, "executor_exception", e);
+      ambiguous(attempt, "executor_interrupted", e);
+    } catch (Throwable e) { // including Errors: the effect may have happened
+      ambiguous(attempt, "executor_exception", e);
     } finally {
       events.exited(attempt, System.nanoTime() - startedAt);
     }
   }
 
-  /** An executor's invocation with its Work. */
   private record Call<P, R>(Invocation invocation, WorkContext<P, R> work) {}
 
-  /** Returns null when there is nothing to call; then the attempt has its report. */
+  /** Prepares the call. If the job cannot run here, sets the outcome and returns null. */
   private <P, R> @Nullable Call<P, R> prepare(Attempt attempt, Registration<P, R> contract) {
     ContractRow terms = attempt.terms();
-    String step = "payload_undecodable";
+    String failureCode = "payload_undecodable";
     try {
       if (!isReadable(contract.definition(), terms)) {
-        attempt.ends(Exit.UNAVAILABLE, "payload_format_unknown", null);
+        attempt.setOutcome(Exit.UNAVAILABLE, "payload_format_unknown", null);
         return null;
-      } else if (!isResultKept(contract.definition(), terms)) {
-        attempt.ends(Exit.UNAVAILABLE, "result_format_unknown", null);
+      } else if (!isResultCompatible(contract.definition(), terms)) {
+        attempt.setOutcome(Exit.UNAVAILABLE, "result_format_unknown", null);
         return null;
       } else if (!isIntact(attempt.work(), contract.definition().name())) {
-        attempt.ends(Exit.UNAVAILABLE, "payload_hash_mismatch", null);
+        attempt.setOutcome(Exit.UNAVAILABLE, "payload_hash_mismatch", null);
         return null;
       }
       P payload =
@@ -106,29 +104,29 @@ final class Invoker {
               terms.version(),
               terms.payloadFormat(),
               attempt.work().payload());
-      step = "executor_unavailable";
+      failureCode = "executor_unavailable";
       Invocation invocation = binder.prepare(attempt.claim());
       return new Call<>(
           invocation, new RunningWork<>(attempt, payload, invocation, transactions, events));
-    } catch (Throwable e) { // also an Error, of a class that is missing for instance
-      if (e.getCause() instanceof InterruptedException) { // says nothing about the contract
+    } catch (Throwable e) { // including Errors such as NoClassDefFoundError
+      if (e.getCause() instanceof InterruptedException) { // not a decoding failure
         Thread.currentThread().interrupt();
-        attempt.ends(Exit.CLAIM_RELEASED, "interrupted_before_it_began", null);
+        attempt.setOutcome(Exit.CLAIM_RELEASED, "interrupted_before_start", null);
         return null;
       }
       LOG.warn(
-          "Work {} of contract {} cannot run here: {} {}, {}",
+          "Job {} of contract {} cannot run here: {} {}, {}",
           attempt.workId(),
           contract.definition(),
           Problem.CONTRACT_UNAVAILABLE.code(),
-          step,
+          failureCode,
           Failures.describe(e));
-      attempt.ends(Exit.UNAVAILABLE, step, null);
+      attempt.setOutcome(Exit.UNAVAILABLE, failureCode, null);
     }
     return null;
   }
 
-  /** Whether the payload is the one that was accepted. */
+  /** Whether the payload matches the fingerprint stored at enqueue time. */
   private static boolean isIntact(ClaimedWork work, String contract) {
     return MessageDigest.isEqual(work.fingerprint(), Fingerprint.of(contract, work.payload()));
   }
@@ -139,10 +137,8 @@ final class Invoker {
         .isPresent();
   }
 
-  /**
-   * Whether results have the format that the Work was accepted with; one without a result has any.
-   */
-  private static boolean isResultKept(WorkContract<?, ?> contract, ContractRow terms) {
+  /** Whether the registered and stored result formats match, or either side has no result. */
+  private static boolean isResultCompatible(WorkContract<?, ?> contract, ContractRow terms) {
     return !contract.hasResult()
         || !hasResult(terms)
         || contract.resultCodec().format().equals(terms.resultFormat());
@@ -152,7 +148,7 @@ final class Invoker {
     return !terms.resultFormat().equals(PayloadCodecs.NONE);
   }
 
-  private <R> void report(
+  private <R> void applyExit(
       Attempt attempt,
       WorkContract<?, R> definition,
       @Nullable WorkExit<R> exit,
@@ -161,63 +157,63 @@ final class Invoker {
         && !wasPrepared
         && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT) {
       LOG.error(
-          "Work {} of contract {}: {}",
+          "Job {} of contract {}: {}",
           attempt.workId(),
           definition,
           new FenceException(Problem.HANDOFF_MISSING).getMessage());
-      attempt.ends(Exit.UNKNOWN, Problem.HANDOFF_MISSING.code(), null);
+      attempt.setOutcome(Exit.UNKNOWN, Problem.HANDOFF_MISSING.code(), null);
     } else if (exit instanceof WorkExit.Succeeded<R> succeeded) {
       succeeded(attempt, definition, succeeded.result());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      attempt.ends(wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code(), null);
+      attempt.setOutcome(
+          wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code(), null);
     } else if (exit instanceof WorkExit.FailedWithoutEffect<R> failed) {
-      attempt.ends(Exit.NO_EFFECT, failed.code(), null);
+      attempt.setOutcome(Exit.NO_EFFECT, failed.code(), null);
     } else if (exit instanceof WorkExit.Ambiguous<R> ambiguous) {
-      attempt.ends(Exit.UNKNOWN, ambiguous.code(), null);
+      attempt.setOutcome(Exit.UNKNOWN, ambiguous.code(), null);
     } else {
-      attempt.ends(Exit.UNKNOWN, "no_exit", null);
+      attempt.setOutcome(Exit.UNKNOWN, "no_exit", null);
     }
   }
 
-  /** A worker that stops costs no attempt; one that has used up its time does. */
+  /** A shutdown does not count toward the attempt limit, but a timeout does. */
   private static boolean wasStopped(Attempt attempt) {
     return attempt.token().isCancelled() && !attempt.timeout().isCancelled();
   }
 
-  /** A promised result that cannot be kept leaves the outcome unknown: the effect is not proven. */
+  /** The outcome is ambiguous if the contract requires a result and it cannot be stored. */
   private <R> void succeeded(Attempt attempt, WorkContract<?, R> definition, @Nullable R result) {
     if (!definition.hasResult() || !hasResult(attempt.terms())) {
-      attempt.ends(Exit.SUCCEEDED, null, null);
+      attempt.setOutcome(Exit.SUCCEEDED, null, null);
     } else if (result == null) {
-      attempt.ends(Exit.UNKNOWN, "result_missing", null);
+      attempt.setOutcome(Exit.UNKNOWN, "result_missing", null);
     } else {
-      keep(attempt, definition.resultCodec(), result);
+      encodeResult(attempt, definition.resultCodec(), result);
     }
   }
 
-  private <R> void keep(Attempt attempt, PayloadCodec<R> codec, R result) {
+  private <R> void encodeResult(Attempt attempt, PayloadCodec<R> codec, R result) {
     try {
       byte[] bytes = codec.encode(result);
       if (bytes.length <= maxResultBytes) {
-        attempt.ends(Exit.SUCCEEDED, null, bytes);
+        attempt.setOutcome(Exit.SUCCEEDED, null, bytes);
       } else {
         LOG.warn(
-            "Work {}: its result has {} bytes; {} are allowed",
+            "Job {}: the result has {} bytes, but the maximum is {}",
             attempt.workId(),
             bytes.length,
             maxResultBytes);
-        attempt.ends(Exit.UNKNOWN, "result_too_large", null);
+        attempt.setOutcome(Exit.UNKNOWN, "result_too_large", null);
       }
-    } catch (Throwable e) { // also an Error: the effect has happened
-      unknown(attempt, "result_unencodable", e);
+    } catch (Throwable e) { // including Errors: the effect has happened
+      ambiguous(attempt, "result_unencodable", e);
     }
   }
 
-  /** The log names the kind of the failure and its codes: its message may carry anything. */
-  private static void unknown(Attempt attempt, String code, Throwable failure) {
-    attempt.ends(Exit.UNKNOWN, code, null);
+  private static void ambiguous(Attempt attempt, String code, Throwable failure) {
+    attempt.setOutcome(Exit.UNKNOWN, code, null);
     LOG.warn(
-        "Work {} attempt {} ended without a known outcome: {}, {}",
+        "Job {} attempt {} has an ambiguous outcome: {}, {}",
         attempt.workId(),
         attempt.claim().attempt(),
         code,

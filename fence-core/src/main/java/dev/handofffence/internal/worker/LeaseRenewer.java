@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the leases of one engine, in batches, on a connection of its own. A second thread, which
- * never waits for the database, stops executors whose lease has ended.
+ * Renews an engine's leases in batches on a dedicated connection. A second thread, which never
+ * accesses the database, cancels attempts whose lease has expired.
  */
 final class LeaseRenewer {
 
@@ -23,15 +23,15 @@ final class LeaseRenewer {
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A trip that takes longer than this part of the shortest lease is tried on a new connection. */
-  private static final int TRIPS_PER_LEASE = 4;
+  /** A renewal is retried on a new connection after 1/4 of the shortest remaining lease. */
+  private static final int TIMEOUT_DIVISOR = 4;
 
   private final Engine engine;
   private final Leases leases;
   private final StoreConnection connection;
-  private final Loop renewing = new Loop("leases", "Renewing leases", this::renew, this::end);
+  private final Loop renewal = new Loop("leases", "Renewing leases", this::renew, this::end);
   private final Loop watching =
-      new Loop("lease-ends", "Watching the ends of leases", this::watch, () -> {});
+      new Loop("lease-expiry", "Checking lease expiry", this::watch, () -> {});
 
   LeaseRenewer(Engine engine, Leases leases, StoreConnection connection) {
     this.engine = engine;
@@ -40,12 +40,12 @@ final class LeaseRenewer {
   }
 
   List<Loop> loops() {
-    return List.of(renewing, watching);
+    return List.of(renewal, watching);
   }
 
-  /** Begins to renew the lease of an attempt, which is among the engine's. */
+  /** Schedules renewal and expiry for a new attempt. */
   void hold(Attempt attempt) {
-    renewing.wakeBy(attempt.renewAt());
+    renewal.wakeBy(attempt.renewAt());
     watching.wakeBy(attempt.leaseEndsAt());
   }
 
@@ -56,35 +56,35 @@ final class LeaseRenewer {
     List<Attempt> due =
         held.stream()
             .filter(attempt -> attempt.renewAt() - now <= 0)
-            .filter(attempt -> !(attempt.shouldHaveBegun(now) && takeBack(attempt)))
+            .filter(attempt -> !(attempt.isStartOverdue(now) && withdraw(attempt)))
             .toList();
     if (!due.isEmpty()) {
       renew(due);
       return 0;
     }
     return held.stream()
-        .mapToLong(attempt -> Math.max(attempt.renewAt() - now, gatheringNanos(attempt)))
+        .mapToLong(attempt -> Math.max(attempt.renewAt() - now, batchWindowNanos(attempt)))
         .reduce(IDLE_NANOS, Math::min);
   }
 
-  /** One trip for many: leases that are due soon after each other are renewed together. */
-  private static long gatheringNanos(Attempt attempt) {
+  /** Returns the minimum delay between renewal batches. */
+  private static long batchWindowNanos(Attempt attempt) {
     return attempt.terms().leaseDuration().toNanos() / 50;
   }
 
   private void renew(List<Attempt> due) throws SQLException {
-    long askedAt = System.nanoTime();
-    long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - askedAt).min().orElse(0);
+    long sentAt = System.nanoTime();
+    long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - sentAt).min().orElse(0);
     List<Claim> claims = due.stream().map(Attempt::claim).toList();
-    List<@Nullable Lease> answers =
+    List<@Nullable Lease> renewed =
         connection.inOneRoundTrip(
-            Duration.ofNanos(shortest / TRIPS_PER_LEASE), c -> leases.renew(c, claims));
+            Duration.ofNanos(shortest / TIMEOUT_DIVISOR), c -> leases.renew(c, claims));
     for (int i = 0; i < due.size(); i++) {
-      Lease lease = answers.get(i);
+      Lease lease = renewed.get(i);
       if (lease == null) {
-        lose(due.get(i));
+        markLeaseLost(due.get(i));
       } else {
-        due.get(i).extend(askedAt, lease.remainingNanos());
+        due.get(i).extend(sentAt, lease.remainingNanos());
         if (lease.cancelRequested()) {
           engine.cancel(due.get(i));
         }
@@ -96,31 +96,31 @@ final class LeaseRenewer {
     long now = System.nanoTime();
     engine
         .attempts(attempt -> !attempt.hasLease(now) && !attempt.timeout().isCancelled())
-        .forEach(this::lose);
+        .forEach(this::markLeaseLost);
     return engine.attempts(attempt -> attempt.hasLease(now)).stream()
         .mapToLong(attempt -> attempt.leaseEndsAt() - now)
         .reduce(IDLE_NANOS, Math::min);
   }
 
-  /** Tells the executor first. Where no thread can be started for that, the next look does. */
-  private void lose(Attempt attempt) {
-    if (takeBack(attempt)) {
+  /** Cancels before logging. If thread creation fails, the next iteration retries. */
+  private void markLeaseLost(Attempt attempt) {
+    if (withdraw(attempt)) {
       return;
     }
-    attempt.lose();
+    attempt.markLeaseLost();
     engine.cancel(attempt);
-    if (attempt.tellsLoss()) {
+    if (attempt.shouldReportLoss()) {
       LOG.warn(
-          "Work {} of contract {}: its lease is lost, {}",
+          "Job {} of contract {}: lease lost, {}",
           attempt.workId(),
           attempt.contract().definition(),
           Problem.LEASE_EXPIRED.code());
-      engine.parts().signals().execute(() -> engine.parts().events().lost(attempt));
+      engine.context().signals().execute(() -> engine.context().events().lost(attempt));
     }
   }
 
-  private boolean takeBack(Attempt attempt) {
-    return engine.parts().attempts().takeBack(attempt);
+  private boolean withdraw(Attempt attempt) {
+    return engine.context().attempts().withdraw(attempt);
   }
 
   private void end() {

@@ -13,27 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a step on a thread of its own until it is stopped. It outlives whatever the step throws,
- * an {@link OutOfMemoryError} too, and knows how it stands: a worker takes nothing while one of its
- * loops fails or has ended. Thread-safe.
+ * Repeats a task on a dedicated thread until stopped. Survives any throwable, including {@link
+ * OutOfMemoryError}, and exposes its last failure for health checks. Thread-safe.
  */
 final class Loop {
 
   private static final Logger LOG = LoggerFactory.getLogger(Loop.class);
 
-  private static final long WITHOUT_MEMORY_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long OUT_OF_MEMORY_DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
   private static final HealthIssue UNNAMED =
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
-  /** While a step runs: a caller that needs the next step by some time has to ring. */
-  private static final long DURING_A_STEP = Duration.ofDays(365).toNanos();
+  /** A far-future wake time, so that {@link #wakeBy} always signals during an iteration. */
+  private static final long FAR_FUTURE_NANOS = Duration.ofDays(365).toNanos();
 
   private final String name;
-  private final Step step;
-  private final Runnable atEnd;
+  private final Task task;
+  private final Runnable cleanup;
   private final OutageLog outage;
-  private final WakeSignal doorbell = new WakeSignal();
+  private final WakeSignal wakeSignal = new WakeSignal();
   private final Backoff failing =
       new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1), new SplittableRandom());
 
@@ -41,87 +40,85 @@ final class Loop {
   private volatile @Nullable HealthIssue issue;
   private volatile boolean stopped;
   private volatile boolean pausing = true;
-  private volatile long steppedAt;
-  private volatile long looksAt;
+  private volatile long iterationStartedAt;
+  private volatile long nextRunAt;
 
-  /** Does one thing and returns; never called by two threads at a time. */
   @FunctionalInterface
-  interface Step {
+  interface Task {
 
-    /** Returns how many nanoseconds to pause before the next step. */
+    /** Runs one iteration and returns the delay until the next, in nanoseconds. */
     long run() throws Exception;
   }
 
   /**
-   * Starts nothing yet.
+   * Creates a loop without starting it.
    *
-   * @param name of the thread
-   * @param subject what fails when the step does, as the beginning of a sentence
-   * @param atEnd runs last on the thread: gives connections back
+   * @param name the suffix of the thread name
+   * @param subject the operation to name in log messages, such as "Renewing leases"
+   * @param cleanup runs on the loop's thread before it exits
    */
-  Loop(String name, String subject, Step step, Runnable atEnd) {
+  Loop(String name, String subject, Task task, Runnable cleanup) {
     this.name = name;
-    this.step = step;
-    this.atEnd = atEnd;
+    this.task = task;
+    this.cleanup = cleanup;
     this.outage = new OutageLog(LOG, subject);
-    this.looksAt = System.nanoTime() + DURING_A_STEP;
+    this.nextRunAt = System.nanoTime() + FAR_FUTURE_NANOS;
   }
 
-  /** Starts the thread, once. */
+  /** Starts the thread. Idempotent. */
   void start() {
-    start(task -> Threads.start(name, task));
+    start(body -> Threads.start(name, body));
   }
 
   void start(Function<Runnable, Thread> starter) {
     if (thread == null) {
-      steppedAt = System.nanoTime();
+      iterationStartedAt = System.nanoTime();
       thread = starter.apply(this::run);
     }
   }
 
-  /** Ends the pause in progress, or the next one. */
+  /** Ends the current or next delay. */
   void wake() {
-    doorbell.signal();
+    wakeSignal.signal();
   }
 
-  /** Wakes the thread unless it begins its next step by then anyway. */
+  /** Wakes the thread unless its next iteration is scheduled by the given time. */
   void wakeBy(long nanoTime) {
-    if (nanoTime - looksAt < 0) {
+    if (nanoTime - nextRunAt < 0) {
       wake();
     }
   }
 
-  /** Ends the loop after the step in progress. */
+  /** Stops the loop after the current iteration. */
   void stop() {
     stopped = true;
     wake();
   }
 
-  /** Waits for the end of the thread; returns whether it has come. */
-  boolean join(Duration most) {
+  /** Waits for the thread to terminate. Returns false on timeout. */
+  boolean join(Duration timeout) {
     Thread started = thread;
-    return started == null || Threads.join(started, most);
+    return started == null || Threads.join(started, timeout);
   }
 
-  /** Returns why the last step failed; null when it did not. */
+  /** Returns the failure of the last iteration, or null if it succeeded. */
   @Nullable HealthIssue issue() {
     return issue;
   }
 
-  /** Whether its last step succeeded and the thread lives. */
-  boolean isSound() {
+  boolean isHealthy() {
     return issue == null && !hasDied();
   }
 
-  /** Whether the thread has ended although no one stopped it. */
+  /** Whether the thread terminated unexpectedly. */
   boolean hasDied() {
     Thread started = thread;
     return started != null && !started.isAlive() && !stopped;
   }
 
-  /** Returns how long the step in progress has taken; zero between two steps. */
-  long nanosInStep() {
-    return pausing ? 0 : System.nanoTime() - steppedAt;
+  /** Returns the duration of the current iteration, or zero between iterations. */
+  long nanosInIteration() {
+    return pausing ? 0 : System.nanoTime() - iterationStartedAt;
   }
 
   String name() {
@@ -132,52 +129,53 @@ final class Loop {
     pausing = false;
     try {
       while (!stopped) {
-        pause(step());
+        pause(iterate());
       }
     } finally {
-      pausing = true; // a loop that was stopped is neither slow nor in trouble
+      pausing = true; // a stopped loop must not appear stalled
       if (stopped) {
         issue = null;
       } else {
-        LOG.error("The thread {} has ended; this worker takes no more Work", name);
+        LOG.error(
+            "The thread {} terminated unexpectedly; this worker has stopped claiming jobs", name);
       }
-      atEnd.run();
+      cleanup.run();
     }
   }
 
   private void pause(long nanos) {
-    looksAt = System.nanoTime() + nanos;
+    nextRunAt = System.nanoTime() + nanos;
     pausing = true;
-    doorbell.await(nanos);
-    steppedAt = System.nanoTime();
-    looksAt = steppedAt + DURING_A_STEP;
+    wakeSignal.await(nanos);
+    iterationStartedAt = System.nanoTime();
+    nextRunAt = iterationStartedAt + FAR_FUTURE_NANOS;
     pausing = false;
   }
 
-  private long step() {
+  private long iterate() {
     try {
-      long pause = step.run();
+      long pause = task.run();
       if (issue != null) {
         issue = null;
         failing.reset();
         outage.succeeded();
       }
       return pause;
-    } catch (Throwable e) { // of the database, a driver, a pool, the JVM, or a mistake of ours
+    } catch (Throwable e) {
       return failed(e);
     }
   }
 
-  /** Without memory even the words for it may be missing: the thread goes on all the same. */
+  /** Describing the failure can itself run out of memory, which the loop must survive. */
   private long failed(Throwable failure) {
     try {
-      HealthIssue observed = HealthIssue.of(failure);
-      issue = observed;
-      outage.failed(observed.text());
+      HealthIssue detail = HealthIssue.of(failure);
+      issue = detail;
+      outage.failed(detail.text());
       return failing.next();
     } catch (Throwable again) {
       issue = UNNAMED;
-      return WITHOUT_MEMORY_NANOS;
+      return OUT_OF_MEMORY_DELAY_NANOS;
     }
   }
 }

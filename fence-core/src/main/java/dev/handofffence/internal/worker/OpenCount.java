@@ -2,7 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.thread.Threads;
 
-/** Counts what has begun and not ended, and lets others wait for the end of all. Thread-safe. */
+/** Counts operations in progress. Thread-safe. */
 final class OpenCount {
 
   private int open;
@@ -22,16 +22,16 @@ final class OpenCount {
     return open;
   }
 
-  /** Returns when all have ended; keeps an interrupt for later. */
+  /** Waits uninterruptibly until the count is zero. */
   void awaitNone() {
     awaitNone(Long.MAX_VALUE / 2);
   }
 
-  /** Returns whether all have ended within this time; keeps an interrupt for later. */
+  /** Waits uninterruptibly until the count is zero. Returns false on timeout. */
   synchronized boolean awaitNone(long nanos) {
     long until = System.nanoTime() + nanos;
     while (open > 0 && until - System.nanoTime() > 0) {
-      Threads.awaitThroughInterrupts(this, until - System.nanoTime());
+      Threads.awaitUninterruptibly(this, until - System.nanoTime());
     }
     return open == 0;
   }

@@ -22,80 +22,79 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records how attempts ended: many in one commit, from one thread on a connection of its own.
+ * Records attempt outcomes in batches on a dedicated thread and connection.
  *
- * <p>A report waits for others for 5 ms at most. One that must not be lost with the process is sent
- * at once and takes the others along. One that the store leaves out, or refuses, is sent again
- * alone.
+ * <p>Outcomes are buffered for up to 5 ms; an urgent outcome flushes the buffer. An outcome that
+ * the database skips or rejects is retried individually.
  */
 final class OutcomeWriter {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeWriter.class);
 
-  private static final long GATHERING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long BATCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Short attempts that began together end together: a moment later there are more reports. */
-  private static final Duration MOMENT = Duration.ofNanos(100_000);
+  /**
+   * A brief delay before each flush, because attempts that start together often finish together.
+   */
+  private static final Duration FLUSH_DELAY = Duration.ofNanos(100_000);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int BATCH = 200;
 
-  /** An executor that has left its transaction open must not hold up the reports of the others. */
-  private static final Duration PATIENCE = Duration.ofMillis(50);
+  /** A transaction that an executor left open must not block other outcomes. */
+  private static final Duration LOCK_TIMEOUT = Duration.ofMillis(50);
 
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int MOST_DOUBLINGS = 6;
+  private static final int MAX_DOUBLINGS = 6;
 
-  /** This many different reports refused in a row are taken for a fault of the store. */
-  private static final int REFUSALS_OF_AN_OUTAGE = 3;
+  /** This many consecutive rejections of different outcomes count as an outage. */
+  private static final int OUTAGE_THRESHOLD = 3;
 
   private final Leases leases;
   private final StoreConnection connection;
-  private final boolean keepsReportsInAnOutage;
-  private final Loop loop = new Loop("reports", "Recording reports", this::step, this::end);
+  private final boolean retainsDuringOutage;
+  private final Loop loop = new Loop("outcomes", "Recording outcomes", this::iterate, this::end);
   private final Queue<Attempt> ended = new ConcurrentLinkedQueue<>();
 
   private volatile boolean closed;
 
-  /** These belong to the thread. */
-  private final List<Attempt> gathered = new ArrayList<>();
+  /** This and the following fields are confined to the loop's thread. */
+  private final List<Attempt> buffer = new ArrayList<>();
 
-  private final List<Alone> alone = new ArrayList<>();
+  private final List<Retry> retries = new ArrayList<>();
   private long sendAt;
   private int refusedInARow;
 
-  /** A report that is sent by itself, and again until it is answered. */
-  private record Alone(Attempt attempt, int tries, long dueAt, boolean wasRefused) {
+  /** An outcome that is retried individually. */
+  private record Retry(Attempt attempt, int tries, long dueAt, boolean wasRefused) {
 
-    static Alone now(Attempt attempt) {
-      return new Alone(attempt, 0, System.nanoTime(), false);
+    static Retry now(Attempt attempt) {
+      return new Retry(attempt, 0, System.nanoTime(), false);
     }
   }
 
   /**
-   * Starts nothing yet.
+   * Creates a writer without starting it.
    *
-   * @param keepsReportsInAnOutage whether a report outlives its lease while the store does not
-   *     answer: a host's does, a pass ends
+   * @param retainsDuringOutage whether to keep retrying after the lease expires; false for {@code
+   *     runOnce}, which has to return
    */
-  OutcomeWriter(Leases leases, StoreConnection connection, boolean keepsReportsInAnOutage) {
+  OutcomeWriter(Leases leases, StoreConnection connection, boolean retainsDuringOutage) {
     this.leases = leases;
     this.connection = connection;
-    this.keepsReportsInAnOutage = keepsReportsInAnOutage;
+    this.retainsDuringOutage = retainsDuringOutage;
   }
 
   Loop loop() {
     return loop;
   }
 
-  /**
-   * Takes an attempt over that has its report. A thread without memory waits until there is some.
-   */
+  /** Queues an outcome. Blocks and retries if the JVM is out of memory. */
   void add(Attempt attempt) {
     while (!offered(attempt)) {
       Threads.pause(Duration.ofMillis(10));
     }
-    loop.wakeBy(System.nanoTime() + (attempt.isUrgent() ? 0 : GATHERING_NANOS));
+    loop.wakeBy(System.nanoTime() + (attempt.isUrgent() ? 0 : BATCH_WINDOW_NANOS));
     if (closed) {
       dropRest();
     }
@@ -109,20 +108,20 @@ final class OutcomeWriter {
     }
   }
 
-  private long step() throws SQLException {
+  private long iterate() throws SQLException {
     try {
       connection.open();
       gather(System.nanoTime());
-      boolean isDue = !gathered.isEmpty() && sendAt - System.nanoTime() <= 0;
-      if (isDue || gathered.size() >= BATCH) {
-        Threads.pause(MOMENT);
+      boolean isDue = !buffer.isEmpty() && sendAt - System.nanoTime() <= 0;
+      if (isDue || buffer.size() >= BATCH) {
+        Threads.pause(FLUSH_DELAY);
         gather(System.nanoTime());
-        sendTogether(gathered.subList(0, Math.min(BATCH, gathered.size())));
+        sendBatch(buffer.subList(0, Math.min(BATCH, buffer.size())));
       }
-      sendAlone();
-      connection.open(); // a report that was refused may have cost it
+      sendRetries();
+      connection.open(); // a rejected outcome may have closed the connection
     } catch (SQLException | RuntimeException | Error e) {
-      if (!keepsReportsInAnOutage) {
+      if (!retainsDuringOutage) {
         giveUp(HealthIssue.of(e), attempt -> !attempt.hasLease(System.nanoTime()));
       }
       throw e;
@@ -132,29 +131,29 @@ final class OutcomeWriter {
 
   private void gather(long now) {
     for (Attempt next = ended.poll(); next != null; next = ended.poll()) {
-      long due = now + (next.isUrgent() ? 0 : GATHERING_NANOS);
-      sendAt = gathered.isEmpty() || due - sendAt < 0 ? due : sendAt;
-      gathered.add(next);
+      long due = now + (next.isUrgent() ? 0 : BATCH_WINDOW_NANOS);
+      sendAt = buffer.isEmpty() || due - sendAt < 0 ? due : sendAt;
+      buffer.add(next);
     }
   }
 
   private long untilNext() {
     long now = System.nanoTime();
-    long next = gathered.isEmpty() ? IDLE_NANOS : sendAt - now;
-    for (Alone each : alone) {
+    long next = buffer.isEmpty() ? IDLE_NANOS : sendAt - now;
+    for (Retry each : retries) {
       next = Math.min(next, each.dueAt - now);
     }
     return next;
   }
 
-  private void sendTogether(List<Attempt> batch) throws SQLException {
+  private void sendBatch(List<Attempt> batch) throws SQLException {
     try {
-      List<AttemptOutcome> reports = batch.stream().map(Attempt::report).toList();
-      List<@Nullable NextState> ends = connection.inOneRoundTrip(c -> leases.finish(c, reports));
+      List<AttemptOutcome> outcomes = batch.stream().map(Attempt::outcome).toList();
+      List<@Nullable NextState> states = connection.inOneRoundTrip(c -> leases.finish(c, outcomes));
       for (int i = 0; i < batch.size(); i++) {
-        NextState next = ends.get(i);
+        NextState next = states.get(i);
         if (next == null) {
-          alone.add(Alone.now(batch.get(i)));
+          retries.add(Retry.now(batch.get(i)));
         } else {
           recorded(batch.get(i), next);
         }
@@ -163,36 +162,37 @@ final class OutcomeWriter {
       if (!FailureKind.of(e).mayConcernOneRow()) {
         throw e;
       }
-      batch.forEach(attempt -> alone.add(Alone.now(attempt)));
+      batch.forEach(attempt -> retries.add(Retry.now(attempt)));
     }
     batch.clear();
   }
 
-  private void sendAlone() throws SQLException {
-    for (Alone each : List.copyOf(alone)) {
+  private void sendRetries() throws SQLException {
+    for (Retry each : List.copyOf(retries)) {
       if (each.dueAt - System.nanoTime() <= 0) {
         send(each);
       }
     }
   }
 
-  private void send(Alone report) throws SQLException {
-    Attempt attempt = report.attempt;
+  private void send(Retry retry) throws SQLException {
+    Attempt attempt = retry.attempt;
     try {
       recorded(
-          attempt, connection.inOneRoundTrip(c -> leases.finishOne(c, attempt.report(), PATIENCE)));
-      alone.remove(report);
-    } catch (UnusableStoreException e) { // nothing of this runtime can be recorded any more
+          attempt,
+          connection.inOneRoundTrip(c -> leases.finishOne(c, attempt.outcome(), LOCK_TIMEOUT)));
+      retries.remove(retry);
+    } catch (UnusableStoreException e) { // this worker can no longer record any outcome
       giveUp(HealthIssue.of(e), any -> true);
       throw e;
     } catch (SQLException | RuntimeException | Error e) {
       FailureKind kind = FailureKind.of(e);
       if (kind == FailureKind.BUSY) {
-        again(report, report.wasRefused);
+        scheduleRetry(retry, retry.wasRefused);
       } else if (kind.mayConcernOneRow()) {
-        refused(report, e);
-        if (refusedInARow >= REFUSALS_OF_AN_OUTAGE && !alone.isEmpty()) {
-          throw e; // the store refuses all reports: the worker must not go on
+        refused(retry, e);
+        if (refusedInARow >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
+          throw e; // marks the loop as failing, which stops claiming
         }
       } else {
         throw e;
@@ -200,25 +200,25 @@ final class OutcomeWriter {
     }
   }
 
-  private void again(Alone report, boolean wasRefused) {
-    long pause = FIRST_PAUSE_NANOS << Math.min(report.tries, MOST_DOUBLINGS);
-    alone.remove(report);
-    alone.add(new Alone(report.attempt, report.tries + 1, System.nanoTime() + pause, wasRefused));
+  private void scheduleRetry(Retry retry, boolean wasRefused) {
+    long pause = FIRST_PAUSE_NANOS << Math.min(retry.tries, MAX_DOUBLINGS);
+    retries.remove(retry);
+    retries.add(new Retry(retry.attempt, retry.tries + 1, System.nanoTime() + pause, wasRefused));
   }
 
-  private void refused(Alone report, Throwable failure) {
-    if (!report.wasRefused) {
+  private void refused(Retry retry, Throwable failure) {
+    if (!retry.wasRefused) {
       refusedInARow++;
       LOG.warn(
-          "The report of Work {} cannot be recorded: {}",
-          report.attempt.workId(),
+          "Failed to record the outcome of job {}: {}",
+          retry.attempt.workId(),
           Failures.describe(failure));
     }
-    if (report.attempt.hasLease(System.nanoTime())) {
-      again(report, true);
+    if (retry.attempt.hasLease(System.nanoTime())) {
+      scheduleRetry(retry, true);
     } else {
-      alone.remove(report);
-      report.attempt.engine().closed(report.attempt, null);
+      retries.remove(retry);
+      retry.attempt.engine().closed(retry.attempt, null);
     }
   }
 
@@ -227,23 +227,23 @@ final class OutcomeWriter {
     attempt.engine().closed(attempt, next);
   }
 
-  /** Drops reports: recovery decides about their Work by what is committed. */
-  private void giveUp(HealthIssue why, Predicate<Attempt> condition) {
+  /** Drops outcomes and leaves their jobs to lease recovery. */
+  private void giveUp(HealthIssue reason, Predicate<Attempt> condition) {
     gather(System.nanoTime());
     List<Attempt> dropped =
-        Stream.concat(gathered.stream(), alone.stream().map(Alone::attempt))
+        Stream.concat(buffer.stream(), retries.stream().map(Retry::attempt))
             .filter(condition)
             .toList();
-    gathered.removeAll(dropped);
-    alone.removeIf(each -> dropped.contains(each.attempt));
+    buffer.removeAll(dropped);
+    retries.removeIf(each -> dropped.contains(each.attempt));
     for (Attempt attempt : dropped) {
-      LOG.warn("The report of Work {} is given up: {}", attempt.workId(), why.text());
-      attempt.engine().tally().stopped(why.problem());
+      LOG.warn("Dropped the outcome of job {}: {}", attempt.workId(), reason.text());
+      attempt.engine().stats().stopped(reason.problem());
       attempt.engine().closed(attempt, null);
     }
   }
 
-  /** An executor that returns after the end of its host finds no thread that records its report. */
+  /** Outcomes that arrive after shutdown are dropped. */
   private void end() {
     connection.close();
     closed = true;

@@ -9,78 +9,78 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns when a pool is smaller than a host needs: attempts would wait for connections until their
- * leases have ended. The library knows no pool, so it asks for the property that each has.
+ * Checks that the connection pool is large enough; otherwise attempts wait for connections until
+ * their leases expire. Reads the size by reflection to avoid depending on a pool library.
  */
 final class PoolSize {
 
   private static final Logger LOG = LoggerFactory.getLogger(PoolSize.class);
 
-  /** The runtime's connections that a host keeps: to take, to report, to renew and to listen. */
-  static final int OF_A_HOST = 4;
+  /** One runtime connection each for claims, outcomes, lease renewals and heartbeats. */
+  static final int WORKER_CONNECTIONS = 4;
 
-  /** Of HikariCP, Commons DBCP, Tomcat and c3p0. */
+  /** The size getters of HikariCP, Commons DBCP, Tomcat and c3p0. */
   private static final List<String> GETTERS =
       List.of("getMaximumPoolSize", "getMaxTotal", "getMaxActive", "getMaxPoolSize");
 
   private PoolSize() {}
 
   /**
-   * Warns once when the runtime's pool cannot serve the host and all executors at a time.
+   * Logs a warning if the pool cannot serve the worker and all executors concurrently.
    *
-   * @throws FenceException DUR100 when the host would keep all connections and could run nothing
+   * @throws FenceException DUR100 if no connection would be left for executors
    */
-  static void check(WorkerConfig options) {
-    OptionalInt size = of(options.runtimeDataSource());
-    int kept = kept(options);
-    int wanted = kept + options.concurrency();
+  static void check(WorkerConfig config) {
+    OptionalInt size = of(config.runtimeDataSource());
+    int kept = kept(config);
+    int wanted = kept + config.concurrency();
     if (size.isPresent() && size.getAsInt() <= kept) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
-          "the pool has %d connections at most, and a worker keeps %d; allow %d"
+          "the maximum pool size is %d, but a worker holds %d connections; increase it to %d"
               .formatted(size.getAsInt(), kept, wanted));
     } else if (size.isPresent() && size.getAsInt() < wanted) {
       LOG.warn(
-          "The runtime's pool has {} connections at most. This host keeps {}, and each of its {}"
-              + " executors needs one for its handoff: allow {}, or lower the concurrency.",
+          "The maximum pool size is {}. This worker holds {} connections, and each of its {}"
+              + " executors needs one for its handoff. Increase the pool size to {} or lower the concurrency.",
           size.getAsInt(),
           kept,
-          options.concurrency(),
+          config.concurrency(),
           wanted);
     }
   }
 
-  private static int kept(WorkerConfig options) {
-    boolean isShared = options.runtimeDataSource() == options.dispatcherDataSource();
-    return isShared ? OF_A_HOST + 1 : OF_A_HOST;
+  private static int kept(WorkerConfig config) {
+    boolean isShared = config.runtimeDataSource() == config.dispatcherDataSource();
+    return isShared ? WORKER_CONNECTIONS + 1 : WORKER_CONNECTIONS;
   }
 
   /**
-   * Returns how many listeners of ends may hang at a time: each keeps a connection, and half of
-   * those that the host leaves are for executors.
+   * Returns the maximum number of concurrent completion callbacks. Each holds a connection, and
+   * half of the spare connections are left for executors.
    */
-  static int forListeners(WorkerConfig options, int most) {
-    OptionalInt size = of(options.runtimeDataSource());
-    return size.isEmpty()
-        ? most
-        : Math.max(1, Math.min(most, (size.getAsInt() - kept(options)) / 2));
+  static int forCallbacks(WorkerConfig config, int max) {
+    OptionalInt size = of(config.runtimeDataSource());
+    return size.isEmpty() ? max : Math.max(1, Math.min(max, (size.getAsInt() - kept(config)) / 2));
   }
 
-  /** Returns how many executors a pool can serve beside a host that uses it for everything. */
+  /** Reduces the concurrency to fit a pool that also serves the dispatcher. */
   static int fitting(DataSource runtime, int wanted) {
     OptionalInt size = of(runtime);
-    return size.isEmpty() ? wanted : Math.max(1, Math.min(wanted, size.getAsInt() - OF_A_HOST - 1));
+    return size.isEmpty()
+        ? wanted
+        : Math.max(1, Math.min(wanted, size.getAsInt() - WORKER_CONNECTIONS - 1));
   }
 
-  /** Returns how many connections a pool gives at most; empty when it does not say. */
+  /** Returns the maximum pool size, or empty if it is unknown or unlimited. */
   static OptionalInt of(DataSource source) {
     for (String getter : GETTERS) {
       try {
-        if (source.getClass().getMethod(getter).invoke(source) instanceof Integer most) {
-          return most > 0 ? OptionalInt.of(most) : OptionalInt.empty();
+        if (source.getClass().getMethod(getter).invoke(source) instanceof Integer max) {
+          return max > 0 ? OptionalInt.of(max) : OptionalInt.empty();
         }
       } catch (ReflectiveOperationException | RuntimeException e) {
-        // Another kind of data source.
+        // Try the next pool's getter.
       }
     }
     return OptionalInt.empty();

@@ -19,68 +19,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a reconciler about one Work, without a transaction, and records its answer as a decision on
- * the revision that was asked about. A failure changes nothing: it is asked again later.
+ * Calls a reconciler outside any transaction, and records its evidence if the job's revision is
+ * unchanged. After a failure the job stays suspended and is reconciled again later.
  */
 final class ReconcilerCall {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerCall.class);
 
-  private final ReconciliationWriter answers;
+  private final ReconciliationWriter writer;
   private final AmbiguousWork work;
   private final Registration<?, ?> contract;
-  private final RunStats tally;
+  private final RunStats stats;
 
   ReconcilerCall(
-      ReconciliationWriter answers,
+      ReconciliationWriter writer,
       AmbiguousWork work,
       Registration<?, ?> contract,
-      RunStats tally) {
-    this.answers = answers;
+      RunStats stats) {
+    this.writer = writer;
     this.work = work;
     this.contract = contract;
-    this.tally = tally;
+    this.stats = stats;
   }
 
-  /** Asks and records. Throws nothing. */
   void run(CancellationToken cancellation) {
-    tally.recordReconcilerCall();
+    stats.recordReconcilerCall();
     try {
       decide(contract, cancellation);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       failed(Failures.describe(e));
-    } catch (Throwable e) { // also an Error, of a class that is missing for instance
+    } catch (Throwable e) { // including Errors such as NoClassDefFoundError
       failed(Failures.describe(e));
     }
   }
 
-  private <P, R> void decide(Registration<P, R> asked, CancellationToken cancellation)
+  private <P, R> void decide(Registration<P, R> registration, CancellationToken cancellation)
       throws Exception {
-    Evidence<R> answer = ask(asked, cancellation);
-    if (answer == null || answer.isUnknown()) {
+    Evidence<R> evidence = callReconciler(registration, cancellation);
+    if (evidence == null || evidence.isUnknown()) {
 
       return;
     }
-    Set<Problem> refused = answers.record(work, asked.definition(), answer).refused().keySet();
+    Set<Problem> refused =
+        writer.record(work, registration.definition(), evidence).refused().keySet();
     if (refused.isEmpty()) {
-      tally.recordReconciled();
+      stats.recordReconciled();
     } else {
       failed(refused.iterator().next().code());
     }
   }
 
-  private <P, R> @Nullable Evidence<R> ask(Registration<P, R> asked, CancellationToken cancellation)
-      throws Exception {
-    WorkReconciler<P, R> reconciler = asked.reconciler();
+  private <P, R> @Nullable Evidence<R> callReconciler(
+      Registration<P, R> registration, CancellationToken cancellation) throws Exception {
+    WorkReconciler<P, R> reconciler = registration.reconciler();
     if (reconciler == null) {
       return null;
     }
-    WorkContract<P, R> definition = asked.definition();
-    StoredWork<P, R> asksAbout = work(definition);
-    try (CancellationSource patience = CancellationSource.linkedTo(cancellation)) {
-      CancellationToken token = patience.cancelAfter(definition.leaseDuration()).token();
-      return reconciler.reconcile(asksAbout, token);
+    WorkContract<P, R> definition = registration.definition();
+    StoredWork<P, R> job = work(definition);
+    try (CancellationSource timeout = CancellationSource.linkedTo(cancellation)) {
+      CancellationToken token = timeout.cancelAfter(definition.leaseDuration()).token();
+      return reconciler.reconcile(job, token);
     }
   }
 
@@ -99,7 +99,7 @@ final class ReconcilerCall {
         work.headers());
   }
 
-  private void failed(String why) {
-    LOG.warn("Work {} stays suspended, reconciling it failed: {}", work.workId(), why);
+  private void failed(String reason) {
+    LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), reason);
   }
 }

@@ -9,10 +9,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/**
- * Asks reconcilers for as long as a host takes Work, on a thread of its own: a provider that
- * answers slowly holds up no take.
- */
+/** Runs reconciliation on its own thread, so that a slow provider cannot delay claims. */
 final class ReconciliationLoop {
 
   private static final int MAX_JOBS = 1_000;
@@ -20,25 +17,25 @@ final class ReconciliationLoop {
 
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-  private final WorkerContext parts;
+  private final WorkerContext context;
   private final Reconciliations store;
-  private final BooleanSupplier mayAsk;
+  private final BooleanSupplier mayReconcile;
   private final CancellationToken stop;
-  private final RunStats tally = new RunStats();
-  private final Loop loop = new Loop("reconciler", "Reconciling Work", this::step, () -> {});
+  private final RunStats stats = new RunStats();
+  private final Loop loop = new Loop("reconciler", "Reconciling jobs", this::iterate, () -> {});
   private final Backoff polling =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15), new SplittableRandom());
 
-  ReconciliationLoop(WorkerContext parts, BooleanSupplier mayAsk, CancellationToken stop) {
-    this.parts = parts;
-    this.store = parts.reconciliations();
-    this.mayAsk = mayAsk;
+  ReconciliationLoop(WorkerContext context, BooleanSupplier mayReconcile, CancellationToken stop) {
+    this.context = context;
+    this.store = context.reconciliations();
+    this.mayReconcile = mayReconcile;
     this.stop = stop;
   }
 
-  /** Starts the thread, where a contract has a reconciler. */
+  /** Starts the thread if any contract has a reconciler. */
   void start() {
-    if (parts.options().contracts().hasReconcilers()) {
+    if (context.config().contracts().hasReconcilers()) {
       loop.start();
     }
   }
@@ -47,18 +44,18 @@ final class ReconciliationLoop {
     return loop;
   }
 
-  /** Counts the reconcilers that have not returned. */
+  /** Returns the count of running reconcilers. */
   OpenCount open() {
-    return tally.open();
+    return stats.open();
   }
 
-  private long step() throws SQLException {
-    if (!mayAsk.getAsBoolean()) {
+  private long iterate() throws SQLException {
+    if (!mayReconcile.getAsBoolean()) {
       return SECOND;
     }
-    int callsBefore = tally.reconcilerCalls();
-    new ReconciliationRun(parts, store, stop, mayAsk, tally).start(MAX_JOBS, MAX_TIME);
-    if (tally.reconcilerCalls() != callsBefore) {
+    int callsBefore = stats.reconcilerCalls();
+    new ReconciliationRun(context, store, stop, mayReconcile, stats).start(MAX_JOBS, MAX_TIME);
+    if (stats.reconcilerCalls() != callsBefore) {
       polling.reset();
     }
     return polling.next();

@@ -20,75 +20,73 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One bounded pass over suspended Work: finds what is due to be asked about, puts it off for all
- * other workers, and hands it to its reconciler. For one thread.
+ * Claims suspended jobs that are due for reconciliation and submits them to their reconcilers. Not
+ * thread-safe.
  */
 final class ReconciliationRun {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconciliationRun.class);
 
   private static final int BATCH = 50;
-  private static final long ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final WorkerContext parts;
+  private final WorkerContext context;
   private final Reconciliations store;
   private final CancellationToken cancellation;
-  private final BooleanSupplier mayAsk;
+  private final BooleanSupplier mayReconcile;
 
-  private final ReconciliationWriter answers;
+  private final ReconciliationWriter writer;
   private final Set<Due> tried = new HashSet<>();
-  private final RunStats tally;
+  private final RunStats stats;
   private long endsAt;
   private int left;
 
   /**
-   * Begins nothing yet.
+   * Creates a run without starting it.
    *
-   * @param store remembers which scope's turn it is
-   * @param cancellation ends the pass and fires the tokens of the reconcilers
-   * @param mayAsk ends the pass alone, when it says false
-   * @param tally counts the reconcilers that have not returned
+   * @param cancellation stops the run and cancels running reconcilers
+   * @param mayReconcile stops the run when false, without canceling reconcilers
    */
   ReconciliationRun(
-      WorkerContext parts,
+      WorkerContext context,
       Reconciliations store,
       CancellationToken cancellation,
-      BooleanSupplier mayAsk,
-      RunStats tally) {
-    this.parts = parts;
+      BooleanSupplier mayReconcile,
+      RunStats stats) {
+    this.context = context;
     this.store = store;
     this.cancellation = cancellation;
-    this.mayAsk = mayAsk;
-    this.tally = tally;
-    this.answers =
-        new ReconciliationWriter(parts.options().store(), parts.options().runtimeDataSource());
+    this.mayReconcile = mayReconcile;
+    this.stats = stats;
+    this.writer =
+        new ReconciliationWriter(context.config().store(), context.config().runtimeDataSource());
   }
 
-  /** Asks about what is due; answers may come later. */
+  /** Submits due jobs. Does not wait for the last reconcilers to return. */
   void start(int maxJobs, Duration maxTime) throws SQLException {
     left = maxJobs;
     endsAt = System.nanoTime() + maxTime.toNanos();
-    WorkerConfig options = parts.options();
-    try (StoreConnection dispatcher = new StoreConnection(options.dispatcherDataSource());
-        StoreConnection runtime = new StoreConnection(options.runtimeDataSource())) {
+    WorkerConfig config = context.config();
+    try (StoreConnection dispatcher = new StoreConnection(config.dispatcherDataSource());
+        StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       boolean found = true;
-      while (found && goesOn()) {
+      while (found && shouldContinue()) {
         found = round(dispatcher, runtime);
       }
     }
   }
 
-  /** Returns whether anything was found that this pass had not tried. */
+  /** Processes one batch. Returns whether it contained a job that this run had not tried. */
   private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
     List<Due> found = dispatcher.inOneRoundTrip(c -> store.find(c, BATCH));
-    dispatcher.close(); // the next connection may be the last one of the same pool
+    dispatcher.close(); // the runtime connection may come from the same pool
     boolean isNew = false;
     for (Due due : found) {
       if (tried.add(due)) {
         isNew = true;
-        awaitPlace();
-        if (goesOn() && !isBusy(due)) {
-          take(due, runtime);
+        awaitSlot();
+        if (shouldContinue() && !isBusy(due)) {
+          claim(due, runtime);
         }
       }
     }
@@ -96,40 +94,43 @@ final class ReconciliationRun {
     return isNew;
   }
 
-  /** An executor that still runs could bring about what its provider denies now. */
+  /** A running executor could still cause the effect after the provider has denied it. */
   private boolean isBusy(Due due) {
-    return parts.questions().isOpen(due.workId()) || parts.attempts().has(due.workId());
+    return context.activeReconciliations().isOpen(due.workId())
+        || context.attempts().has(due.workId());
   }
 
-  private void awaitPlace() {
-    while (goesOn() && parts.questions().awaitPlaces(ROOM_NANOS) == 0) {
-      // looks again at whether the pass goes on
+  private void awaitSlot() {
+    while (shouldContinue() && context.activeReconciliations().awaitSlots(SLOT_WAIT_NANOS) == 0) {
+      // Recheck the limits after each wait.
     }
   }
 
-  private void take(Due due, StoreConnection runtime) throws SQLException {
-    Optional<AmbiguousWork> taken = runtime.inOneRoundTrip(c -> store.claim(c, due));
-    if (taken.isPresent()) {
-      ask(taken.get());
+  private void claim(Due due, StoreConnection runtime) throws SQLException {
+    Optional<AmbiguousWork> claimed = runtime.inOneRoundTrip(c -> store.claim(c, due));
+    if (claimed.isPresent()) {
+      submit(claimed.get());
     }
   }
 
-  private void ask(AmbiguousWork work) {
+  private void submit(AmbiguousWork work) {
     Registration<?, ?> contract =
-        parts.options().contracts().find(work.contractName(), work.contractVersion());
+        context.config().contracts().find(work.contractName(), work.contractVersion());
     if (contract != null) {
       left--;
-      tally.open().begin();
-      parts.questions().begin(work.workId(), contract.definition().leaseDuration().toNanos());
-      execute(work, new ReconcilerCall(answers, work, contract, tally));
+      stats.open().begin();
+      context
+          .activeReconciliations()
+          .begin(work.workId(), contract.definition().leaseDuration().toNanos());
+      execute(work, new ReconcilerCall(writer, work, contract, stats));
     }
   }
 
-  /** The executor is the application's: it may throw anything, also after it has begun. */
+  /** An application's thread pool can throw anything, even after it has started the task. */
   private void execute(AmbiguousWork work, ReconcilerCall call) {
     AtomicBoolean begun = new AtomicBoolean();
     try {
-      parts
+      context
           .executor()
           .execute(
               () -> {
@@ -141,8 +142,8 @@ final class ReconciliationRun {
                   }
                 }
               });
-    } catch (Throwable e) { // no thread could be started, or the executor refused
-      LOG.warn("Work {}: the executor threw {}", work.workId(), Failures.describe(e));
+    } catch (Throwable e) { // rejected, or thread creation failed
+      LOG.warn("Job {}: the thread pool threw {}", work.workId(), Failures.describe(e));
       if (begun.compareAndSet(false, true)) {
         end(work);
       }
@@ -150,14 +151,14 @@ final class ReconciliationRun {
   }
 
   private void end(AmbiguousWork work) {
-    parts.questions().end(work.workId());
-    tally.open().end();
+    context.activeReconciliations().end(work.workId());
+    stats.open().end();
   }
 
-  private boolean goesOn() {
+  private boolean shouldContinue() {
     return left > 0
         && endsAt - System.nanoTime() > 0
-        && mayAsk.getAsBoolean()
+        && mayReconcile.getAsBoolean()
         && !cancellation.isCancelled();
   }
 }

@@ -6,16 +6,14 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkReconciler;
 import org.jspecify.annotations.Nullable;
 
-/** A contract with the executor that is registered for it, and what else that executor does. */
+/** A contract with its executor, optional reconciler and optional completion handler. */
 record Registration<P, R>(
     WorkContract<P, R> definition,
     WorkExecutor<P, R> executor,
     @Nullable WorkReconciler<P, R> reconciler,
-    @Nullable WorkCompletionHandler<P, R> listener) {
+    @Nullable WorkCompletionHandler<P, R> completionHandler) {
 
-  /**
-   * The interfaces that an executor implements are of its own types: the compiler has seen to it.
-   */
+  /** Assumes that the executor's optional interfaces use the type arguments of its contract. */
   @SuppressWarnings("unchecked")
   static <P, R> Registration<P, R> of(WorkExecutor<P, R> executor) {
     return new Registration<>(
@@ -24,8 +22,8 @@ record Registration<P, R>(
         executor instanceof WorkReconciler<?, ?> reconciler
             ? (WorkReconciler<P, R>) reconciler
             : null,
-        executor instanceof WorkCompletionHandler<?, ?> listener
-            ? (WorkCompletionHandler<P, R>) listener
+        executor instanceof WorkCompletionHandler<?, ?> completionHandler
+            ? (WorkCompletionHandler<P, R>) completionHandler
             : null);
   }
 }

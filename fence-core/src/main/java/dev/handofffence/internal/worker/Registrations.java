@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The contracts that a runtime can run. Immutable. */
+/** A worker's registrations by contract name and version. Immutable. */
 final class Registrations {
 
   private final Map<Key, Registration<?, ?>> byKey;
   private final List<Key> reconciled;
 
-  /** Keeps the contracts; the caller has made sure that no two have one name and version. */
   Registrations(Collection<Registration<?, ?>> registered) {
     Map<Key, Registration<?, ?>> contracts = new HashMap<>();
     for (Registration<?, ?> contract : registered) {
@@ -30,12 +29,10 @@ final class Registrations {
             .toList();
   }
 
-  /** Returns the registered contract of a Work; null when this runtime has none. */
   @Nullable Registration<?, ?> find(ContractRow row) {
     return find(row.name(), row.version());
   }
 
-  /** Returns the contract with this name and version; null when it was not registered. */
   @Nullable Registration<?, ?> find(String name, String version) {
     return byKey.get(new Key(name, version));
   }
@@ -48,25 +45,24 @@ final class Registrations {
     return !reconciled.isEmpty();
   }
 
-  /** Returns the versions with a reconciler, older ones included. */
+  /** Returns all contract versions that have a reconciler. */
   List<Key> reconciled() {
     return reconciled;
   }
 
-  /** Only a person decides about Work whose provider safety is manual. */
+  /** Only an operator can resolve a job with {@code MANUAL_RESOLUTION}. */
   private static boolean isReconciled(Registration<?, ?> contract) {
     return contract.reconciler() != null
         && contract.definition().providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
   }
 
-  /** Returns the names and versions, as {@code name/version}, whose ends are told. */
-  List<String> told() {
+  /** Returns the contracts that have a completion handler, as {@code name/version}. */
+  List<String> withCompletionHandler() {
     return byKey.entrySet().stream()
-        .filter(entry -> entry.getValue().listener() != null)
+        .filter(entry -> entry.getValue().completionHandler() != null)
         .map(entry -> entry.getKey().name + "/" + entry.getKey().version)
         .toList();
   }
 
-  /** One version of a contract, as it is stored with its Work. */
   record Key(String name, String version) {}
 }

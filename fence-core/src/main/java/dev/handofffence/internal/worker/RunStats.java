@@ -8,37 +8,37 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what one host or one pass has taken, and how it ended. Thread-safe. */
+/** Counts claims, outcomes and reconciliations. Thread-safe. */
 final class RunStats implements RunResult {
 
-  private final Map<NextState, Integer> ends = new EnumMap<>(NextState.class);
-  private int taken;
+  private final Map<NextState, Integer> outcomes = new EnumMap<>(NextState.class);
+  private int claimed;
   private int invoked;
   private int reconcilerCalls;
   private int reconciled;
   private final OpenCount open = new OpenCount();
-  private boolean drains;
+  private boolean draining;
   private @Nullable Problem stoppedBy;
 
-  /** Begins a take, which counts as open; false when no more are wanted. */
-  synchronized boolean beginTake() {
-    if (!drains) {
+  /** Registers a claim query as in progress. Returns false if the worker is draining. */
+  synchronized boolean beginClaim() {
+    if (!draining) {
       open.begin();
     }
-    return !drains;
+    return !draining;
   }
 
-  void endTake() {
+  void endClaim() {
     open.end();
   }
 
-  /** From now on no take begins. */
+  /** Rejects further claims. */
   synchronized void drain() {
-    drains = true;
+    draining = true;
   }
 
-  synchronized void taken() {
-    taken++;
+  synchronized void recordClaim() {
+    claimed++;
     open.begin();
   }
 
@@ -46,24 +46,19 @@ final class RunStats implements RunResult {
     invoked++;
   }
 
-  /**
-   * Counts an attempt that has ended.
-   *
-   * @param next what follows; null when its report was not recorded
-   */
+  /** Counts a finished attempt; {@code next} is null if its outcome was not recorded. */
   synchronized void ended(@Nullable NextState next) {
     if (next != null) {
-      follows(next);
+      recordTransition(next);
     }
     open.end();
   }
 
-  /** Counts what became of a Work whose lease another worker had lost. */
-  synchronized void follows(NextState next) {
-    ends.merge(next, 1, Integer::sum);
+  synchronized void recordTransition(NextState next) {
+    outcomes.merge(next, 1, Integer::sum);
   }
 
-  /** Keeps the first problem. */
+  /** Keeps only the first problem. */
   synchronized void stopped(Problem problem) {
     if (stoppedBy == null) {
       stoppedBy = problem;
@@ -76,10 +71,10 @@ final class RunStats implements RunResult {
 
   @Override
   public synchronized int claimed() {
-    return taken;
+    return claimed;
   }
 
-  /** Counts takes in progress, and attempts until their report is recorded. */
+  /** Returns the count of running claim queries, running reconcilers and unrecorded attempts. */
   OpenCount open() {
     return open;
   }
@@ -135,10 +130,10 @@ final class RunStats implements RunResult {
   @Override
   public synchronized String toString() {
     return "RunResult[claimed=%d, attempts=%d, outcomes=%s, reconciled=%d, stoppedBy=%s]"
-        .formatted(taken, invoked, ends, reconciled, stoppedBy);
+        .formatted(claimed, invoked, outcomes, reconciled, stoppedBy);
   }
 
   private int count(NextState next) {
-    return ends.getOrDefault(next, 0);
+    return outcomes.getOrDefault(next, 0);
   }
 }

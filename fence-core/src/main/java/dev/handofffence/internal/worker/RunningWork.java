@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
-/** One attempt, as its executor sees it. */
+/** The {@link WorkContext} that is passed to an executor. */
 final class RunningWork<P, R> implements WorkContext<P, R> {
 
   final Attempt attempt;
@@ -41,18 +41,18 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             attempt.token(),
             attempt.timeout(),
             () -> attempt.hasLease(System.nanoTime()),
-            (code, took) -> events.decided(attempt, code, took));
+            (code, elapsed) -> events.decided(attempt, code, elapsed));
   }
 
   @Override
-  public Handoff<Void, R> handOff(Callback step) {
-    Objects.requireNonNull(step, "step");
-    return GuardedSend.of(sending, step);
+  public Handoff<Void, R> handOff(Callback callback) {
+    Objects.requireNonNull(callback, "callback");
+    return GuardedSend.of(sending, callback);
   }
 
   @Override
-  public <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> step) {
-    return GuardedSend.with(sending, step);
+  public <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback) {
+    return GuardedSend.with(sending, callback);
   }
 
   @Override
@@ -115,7 +115,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
     return attempt.work().headers();
   }
 
-  /** Returns a text without keys and payload: they may name a customer. */
+  /** Omits the scope, key and payload, which may identify a customer. */
   @Override
   public String toString() {
     return "Work[id=" + id() + ", attempt=" + attempt() + "]";

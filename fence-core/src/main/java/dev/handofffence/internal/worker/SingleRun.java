@@ -13,115 +13,116 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs single passes on the caller's thread, each with an engine of its own. */
+/** Implements {@code runOnce}. Each call uses its own {@link Engine}. Thread-safe. */
 final class SingleRun {
 
   private static final Logger LOG = LoggerFactory.getLogger(SingleRun.class);
 
-  private static final Duration LONGEST_END = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A pass waits for listeners as it waits for executors. */
+  /** {@code runOnce} never interrupts a completion callback. */
   private static final Duration FOREVER = Duration.ofDays(365);
 
-  private final WorkerContext parts;
+  private final WorkerContext context;
 
-  /** Each pass goes on with the turns of the one before it, unless that still runs. */
-  private final AtomicReference<@Nullable FairScheduler> turns = new AtomicReference<>();
+  /** Carries the round-robin position to the next run. Null while a run is using it. */
+  private final AtomicReference<@Nullable FairScheduler> scheduler = new AtomicReference<>();
 
-  SingleRun(WorkerContext parts) {
-    this.parts = parts;
+  SingleRun(WorkerContext context) {
+    this.context = context;
   }
 
   RunStats run(int maxJobs, Duration maxTime, CancellationToken cancellation) {
-    RunStats tally = runAttempts(maxJobs, maxTime, cancellation);
-    if (!tally.isStopped() && parts.options().contracts().hasReconcilers()) {
-      reconcile(maxJobs, maxTime, cancellation, tally);
+    RunStats stats = runAttempts(maxJobs, maxTime, cancellation);
+    if (!stats.isStopped() && context.config().contracts().hasReconcilers()) {
+      reconcile(maxJobs, maxTime, cancellation, stats);
     }
-    if (!tally.isStopped()) {
-      runCompletionCallbacks(maxTime, cancellation, tally);
+    if (!stats.isStopped()) {
+      runCompletionCallbacks(maxTime, cancellation, stats);
     }
-    return tally;
+    return stats;
   }
 
   private RunStats runAttempts(int maxJobs, Duration maxTime, CancellationToken cancellation) {
-    FairScheduler last = turns.getAndSet(null);
+    FairScheduler last = scheduler.getAndSet(null);
     FairScheduler own = last == null ? new FairScheduler(System::nanoTime) : last;
-    Engine engine = new Engine(parts, false, () -> {}, () -> {});
+    Engine engine = new Engine(context, false, () -> {}, () -> {});
     CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
     try {
-      takeAll(new Claimer(engine, own), engine, maxJobs, maxTime, cancellation);
+      claimAll(new Claimer(engine, own), engine, maxJobs, maxTime, cancellation);
     } catch (SQLException | UnusableStoreException e) {
-      engine.tally().stopped(problemOf("A pass of the pump", e));
+      engine.stats().stopped(problemOf("runOnce", e));
     } finally {
-      turns.set(own);
-      engine.tally().open().awaitNone();
+      scheduler.set(own);
+      engine.stats().open().awaitNone();
       registration.close();
-      engine.endTaking();
-      engine.stop(LONGEST_END);
+      engine.endClaiming();
+      engine.stop(STOP_TIMEOUT);
     }
-    return engine.tally();
+    return engine.stats();
   }
 
-  private static void takeAll(
-      Claimer taker, Engine engine, int maxJobs, Duration maxTime, CancellationToken cancellation)
+  private static void claimAll(
+      Claimer claimer, Engine engine, int maxJobs, Duration maxTime, CancellationToken cancellation)
       throws SQLException {
     long endsAt = System.nanoTime() + maxTime.toNanos();
     engine.open();
     Found found = Found.WORK;
     for (int left = maxJobs;
-        left > 0 && found != Found.NOTHING && goesOn(engine, cancellation, endsAt);
-        left = maxJobs - engine.tally().claimed()) {
-      found = taker.claim(left);
-      if (found == Found.NO_ROOM) {
-        taker.awaitRoom();
+        left > 0 && found != Found.NOTHING && shouldContinue(engine, cancellation, endsAt);
+        left = maxJobs - engine.stats().claimed()) {
+      found = claimer.claim(left);
+      if (found == Found.NO_CAPACITY) {
+        claimer.awaitCapacity();
       }
     }
   }
 
-  private static boolean goesOn(Engine engine, CancellationToken cancellation, long endsAt) {
-    engine.trouble().ifPresent(trouble -> engine.tally().stopped(trouble.problem()));
-    return !engine.tally().isStopped()
+  private static boolean shouldContinue(
+      Engine engine, CancellationToken cancellation, long endsAt) {
+    engine.issue().ifPresent(issue -> engine.stats().stopped(issue.problem()));
+    return !engine.stats().isStopped()
         && !cancellation.isCancelled()
         && endsAt - System.nanoTime() > 0;
   }
 
   private void reconcile(
-      int maxJobs, Duration maxTime, CancellationToken cancellation, RunStats tally) {
+      int maxJobs, Duration maxTime, CancellationToken cancellation, RunStats stats) {
     try {
-      new ReconciliationRun(parts, parts.reconciliations(), cancellation, () -> true, tally)
+      new ReconciliationRun(context, context.reconciliations(), cancellation, () -> true, stats)
           .start(maxJobs, maxTime);
     } catch (SQLException | UnusableStoreException e) {
-      tally.stopped(problemOf("Reconciliation", e));
+      stats.stopped(problemOf("Reconciliation", e));
     } finally {
-      tally.open().awaitNone();
+      stats.open().awaitNone();
     }
   }
 
   private void runCompletionCallbacks(
-      Duration maxTime, CancellationToken cancellation, RunStats tally) {
+      Duration maxTime, CancellationToken cancellation, RunStats stats) {
     long endsAt = System.nanoTime() + maxTime.toNanos();
-    CompletionLoop notices =
+    CompletionLoop completions =
         new CompletionLoop(
-            parts,
+            context,
             () -> !cancellation.isCancelled() && endsAt - System.nanoTime() > 0,
             Runnable::run,
             FOREVER);
     try {
-      notices.tellRest();
+      completions.deliverAll();
     } catch (SQLException | UnusableStoreException e) {
-      tally.stopped(problemOf("Running completion callbacks", e));
+      stats.stopped(problemOf("Running completion callbacks", e));
     } finally {
-      notices.end();
+      completions.end();
     }
   }
 
-  /** A failure that is none of the store's condition is the caller's to see. */
+  /** Maps a database outage or mismatch to a problem, and rethrows any other SQL error. */
   private static Problem problemOf(String operation, Exception failure) {
     if (failure instanceof SQLException sql && FailureKind.of(sql) == FailureKind.OTHER) {
       throw SqlFailure.ofStatement(operation, sql);
     }
-    HealthIssue trouble = HealthIssue.of(failure);
-    LOG.warn("{} stops: {}", operation, trouble.text());
-    return trouble.problem();
+    HealthIssue issue = HealthIssue.of(failure);
+    LOG.warn("{} stopped: {}", operation, issue.text());
+    return issue.problem();
   }
 }

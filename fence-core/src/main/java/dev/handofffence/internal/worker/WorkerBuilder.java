@@ -18,15 +18,15 @@ import java.util.concurrent.Executor;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the settings of a worker. */
+/** Validates worker settings and builds a {@link WorkerConfig}. */
 public final class WorkerBuilder implements Worker.Builder {
 
-  private static final int PLACES_PER_PROCESSOR = 4;
+  private static final int SLOTS_PER_PROCESSOR = 4;
   private static final int MAX_CONCURRENCY = 1_000;
   private static final Duration HOUR = Duration.ofHours(1);
   private static final Duration DAY = Duration.ofDays(1);
 
-  private final QueueContext core;
+  private final QueueContext queueContext;
   private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
   private DataSource dispatcher;
   private int concurrency;
@@ -45,10 +45,10 @@ public final class WorkerBuilder implements Worker.Builder {
     if (!(queue.unwrap() instanceof StoreQueue ours)) {
       throw Arguments.invalid("queue.unwrap() must return a queue created by WorkQueue.builder()");
     }
-    this.core = ours.context();
-    this.dispatcher = core.database();
-    int wanted = PLACES_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
-    this.concurrency = PoolSize.fitting(core.database(), Math.min(MAX_CONCURRENCY, wanted));
+    this.queueContext = ours.context();
+    this.dispatcher = queueContext.database();
+    int wanted = SLOTS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
+    this.concurrency = PoolSize.fitting(queueContext.database(), Math.min(MAX_CONCURRENCY, wanted));
   }
 
   @Override
@@ -61,7 +61,7 @@ public final class WorkerBuilder implements Worker.Builder {
 
   private void add(Registration<?, ?> contract) {
     String contractName = contract.definition().name();
-    if (contract.definition().notifiesOnCompletion() && contract.listener() == null) {
+    if (contract.definition().notifiesOnCompletion() && contract.completionHandler() == null) {
       throw Arguments.invalid(
           "contract %s uses notifyOnCompletion(), so its executor must implement WorkCompletionHandler"
               .formatted(contractName));
@@ -139,7 +139,7 @@ public final class WorkerBuilder implements Worker.Builder {
 
   @Override
   public Worker start() {
-    return DefaultWorker.start(parts());
+    return DefaultWorker.start(context());
   }
 
   @Override
@@ -153,7 +153,7 @@ public final class WorkerBuilder implements Worker.Builder {
   /** Runs share their slots and round-robin position until a setting changes. */
   private synchronized SingleRun singleRun() {
     if (singleRun == null) {
-      singleRun = new SingleRun(parts());
+      singleRun = new SingleRun(context());
     }
     return singleRun;
   }
@@ -163,14 +163,14 @@ public final class WorkerBuilder implements Worker.Builder {
     return this;
   }
 
-  WorkerContext parts() {
+  WorkerContext context() {
     if (contracts.isEmpty()) {
       throw Arguments.invalid("no executor is registered; call register() first");
     }
     return WorkerContext.of(
         new WorkerConfig(
-            core,
-            core.store(),
+            queueContext,
+            queueContext.store(),
             dispatcher,
             new Registrations(contracts.values()),
             UUID.randomUUID(),

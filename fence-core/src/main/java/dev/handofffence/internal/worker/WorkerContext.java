@@ -7,16 +7,16 @@ import dev.handofffence.internal.thread.Threads;
 import java.util.concurrent.Executor;
 
 /**
- * State that a host and its passes share.
+ * The components that the threads of one worker share.
  *
- * @param rows the contracts that the store knows
- * @param executor where executors and reconcilers run
- * @param signals where executors are told that they should stop: their reaction may take long
+ * @param rows the cache of stored contracts
+ * @param executor runs executors and reconcilers
+ * @param signals runs cancellation callbacks, which may block
  */
 record WorkerContext(
-    WorkerConfig options,
+    WorkerConfig config,
     Attempts attempts,
-    ActiveReconciliations questions,
+    ActiveReconciliations activeReconciliations,
     Invoker invoker,
     Leases leases,
     ContractTable rows,
@@ -24,26 +24,26 @@ record WorkerContext(
     Executor signals,
     Events events) {
 
-  static WorkerContext of(WorkerConfig options) {
-    Executor executor = options.threadPool();
-    Events events = new Events(options.queue().listener());
+  static WorkerContext of(WorkerConfig config) {
+    Executor executor = config.threadPool();
+    Events events = new Events(config.queue().listener());
     return new WorkerContext(
-        options,
-        new Attempts(options.concurrency(), executor),
-        new ActiveReconciliations(options.concurrency()),
-        new Invoker(options, events),
-        new Leases(options.store(), options.workerId()),
+        config,
+        new Attempts(config.concurrency(), executor),
+        new ActiveReconciliations(config.concurrency()),
+        new Invoker(config, events),
+        new Leases(config.store(), config.workerId()),
         new ContractTable(),
         executor,
         Threads.pool("signal"),
         events);
   }
 
-  /** Returns where suspended Work is found; for one thread. */
+  /** Returns a new reconciliation cursor, which is not thread-safe. */
   Reconciliations reconciliations() {
     return new Reconciliations(
-        options.store(),
-        options.contracts().reconciled().stream().map(Registrations.Key::name).toList(),
-        options.contracts().reconciled().stream().map(Registrations.Key::version).toList());
+        config.store(),
+        config.contracts().reconciled().stream().map(Registrations.Key::name).toList(),
+        config.contracts().reconciled().stream().map(Registrations.Key::version).toList());
   }
 }

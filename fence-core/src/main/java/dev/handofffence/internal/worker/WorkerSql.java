@@ -32,7 +32,7 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** The row by which a worker says that it is alive, and hears that it should drain. */
+/** SQL for a worker's row, which holds its heartbeat and drain request. */
 final class WorkerSql {
 
   private static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
@@ -40,80 +40,78 @@ final class WorkerSql {
   private static final Param<String> DISPLAY_NAME = param("display_name", SQLDataType.VARCHAR);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
   private static final Param<Boolean> IDLE = param("idle", SQLDataType.BOOLEAN);
-  private static final Param<Long> LIFE = param("life_micros", SQLDataType.BIGINT);
+  private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
   private static final Field<Instant> NEVER = inline((Instant) null, SQLDataType.INSTANT);
   private static final Field<Boolean> DRAINS =
       field(WORKER.DRAIN_REQUESTED_AT.isNotNull()).as("drains");
 
-  private static final Script ENTER =
+  private static final Script PREAMBLE =
       Script.of(
           Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.flushesCommit(false))), StoreSql.READ);
-  private static final Script REPORT = Script.of(report());
-  private static final Script LEAVE = Script.of(leave());
+  private static final Script HEARTBEAT = Script.of(sendHeartbeat());
+  private static final Script DEREGISTER = Script.of(deregister());
   private static final Script LISTEN = Script.of(WakeSql.LISTEN);
   private static final Script UNLISTEN = Script.of(WakeSql.UNLISTEN);
 
   private WorkerSql() {}
 
   /**
-   * One process with the id of a worker.
+   * Identifies a worker.
    *
-   * @param life how long after its last report it counts as alive
+   * @param ttl how long after a heartbeat the worker counts as alive
    */
-  record Self(UUID workerId, String displayName, Duration life) {}
+  record Identity(UUID workerId, String displayName, Duration ttl) {}
 
   /**
-   * Answer of the store to a report.
+   * The result of a heartbeat.
    *
-   * @param store judge it first: nothing was written in another store or epoch
-   * @param drainRequested whether an operator asked this worker to take no more Work
+   * @param store must be checked first: nothing is written on a store or epoch mismatch
+   * @param drainRequested whether an operator has requested a drain
    */
-  record Answer(@Nullable StoreRecord store, boolean drainRequested) {}
+  record HeartbeatResult(@Nullable StoreRecord store, boolean drainRequested) {}
 
   /**
-   * Registers the worker or reports that it is alive; on a connection in autocommit mode.
+   * Inserts or updates the worker's row. Requires autocommit mode.
    *
-   * @param idle whether acceptances should notify it
-   * @param listens whether this session is to get notifications
+   * @param idle whether enqueues should send notifications
+   * @param listens whether to execute LISTEN
    */
-  static Answer report(
-      Connection connection, StoreIdentity store, Self self, boolean idle, boolean listens)
+  static HeartbeatResult sendHeartbeat(
+      Connection connection, StoreIdentity store, Identity self, boolean idle, boolean listens)
       throws SQLException {
-    RoundTrip trip =
+    RoundTrip roundTrip =
         new RoundTrip()
-            .add(ENTER, new Binds())
-            .add(REPORT, binds(store, self).set(IDLE.getName(), idle));
+            .add(PREAMBLE, new Binds())
+            .add(HEARTBEAT, binds(store, self).set(IDLE.getName(), idle));
     if (listens) {
-      trip.add(LISTEN, new Binds());
+      roundTrip.add(LISTEN, new Binds());
     }
-    List<Rows> results = trip.send(connection, null);
+    List<Rows> results = roundTrip.send(connection, null);
     Rows row = results.get(1);
-    return new Answer(StoreSql.store(results.get(0)), !row.isEmpty() && row.get(0).get(DRAINS));
+    return new HeartbeatResult(
+        StoreSql.store(results.get(0)), !row.isEmpty() && row.get(0).get(DRAINS));
   }
 
-  /** Says that the worker has stopped, if the row is still its own, and ends the listening. */
-  static void leave(Connection connection, StoreIdentity store, Self self) throws SQLException {
+  /** Marks the worker as stopped and executes UNLISTEN. */
+  static void deregister(Connection connection, StoreIdentity store, Identity self)
+      throws SQLException {
     new RoundTrip()
-        .add(ENTER, new Binds())
-        .add(LEAVE, binds(store, self))
+        .add(PREAMBLE, new Binds())
+        .add(DEREGISTER, binds(store, self))
         .add(UNLISTEN, new Binds())
         .send(connection, null);
   }
 
-  private static Binds binds(StoreIdentity store, Self self) {
+  private static Binds binds(StoreIdentity store, Identity self) {
     return StoreSql.bind(new Binds(), store)
         .set(WORKER_ID.getName(), self.workerId())
         .set(DISPLAY_NAME.getName(), self.displayName())
-        .set(LIFE.getName(), self.life().toNanos() / 1_000);
+        .set(TTL.getName(), self.ttl().toNanos() / 1_000);
   }
 
-  /**
-   * Two processes that begin with one id wait for each other here; the later one then finds the row
-   * of the earlier one, alive, and changes nothing.
-   */
-  private static Statement report() {
+  private static Statement sendHeartbeat() {
 
     return Statement.ofRows(
         insertInto(WORKER)
@@ -129,7 +127,7 @@ final class WorkerSql {
             .returning(DRAINS));
   }
 
-  private static Statement leave() {
+  private static Statement deregister() {
     return Statement.of(
         update(WORKER)
             .set(WORKER.STOPPED_AT, NOW)
@@ -137,8 +135,8 @@ final class WorkerSql {
             .where(WORKER.WORKER_ID.eq(WORKER_ID)));
   }
 
-  /** Returns when a worker that was seen at this time counts as dead. */
+  /** Adds the heartbeat TTL to a time. */
   private static Field<Instant> after(Field<Instant> seen) {
-    return field("({0} + {1} * interval '1 microsecond')", SQLDataType.INSTANT, seen, LIFE);
+    return field("({0} + {1} * interval '1 microsecond')", SQLDataType.INSTANT, seen, TTL);
   }
 }

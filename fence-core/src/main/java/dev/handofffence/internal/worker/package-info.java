@@ -1,4 +1,4 @@
-/** Runs accepted Work. */
+/** Claims jobs, runs executors, renews leases and records outcomes. */
 @NullMarked
 package dev.handofffence.internal.worker;
 

@@ -16,7 +16,7 @@ class BackoffTest {
       new Backoff(Duration.ofMillis(10), Duration.ofMillis(100), new SplittableRandom(SEED));
 
   @Test
-  void pauses_doubleUpToTheMaximumAndVaryByAQuarter() {
+  void delay_doublesUpToTheMaximum() {
     List<Long> expected = List.of(10L, 20L, 40L, 80L, 100L, 100L, 100L);
 
     for (long millis : expected) {
@@ -25,20 +25,18 @@ class BackoffTest {
   }
 
   @Test
-  void pauses_areNotTheSameForEverybody() {
+  void delay_hasJitter() {
     LongStream.range(0, 10).forEach(i -> backoff.next());
 
     assertThat(LongStream.generate(backoff::next).limit(100).distinct().count()).isGreaterThan(90);
   }
 
   @Test
-  void reset_beginsAgain() {
+  void reset_restoresTheInitialDelay() {
     LongStream.range(0, 10).forEach(i -> backoff.next());
-    assertThat(backoff.isAtLeast(Duration.ofHours(1))).as("the longest there is").isTrue();
 
     backoff.reset();
 
-    assertThat(backoff.isAtLeast(Duration.ofMillis(20))).isFalse();
     assertThat(backoff.next()).isLessThan(Duration.ofMillis(20).toNanos());
   }
 }

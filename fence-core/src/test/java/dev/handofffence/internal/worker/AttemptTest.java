@@ -13,27 +13,27 @@ import dev.handofffence.internal.dispatch.Partition;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** When a worker renews a lease, and when it no longer waits for its executor service. */
+/** The timing of lease renewal and of the thread pool's start timeout. */
 class AttemptTest {
 
   private static final Duration LEASE = Duration.ofSeconds(30);
-  private static final long TAKEN_AT = 1;
+  private static final long CLAIMED_AT = 1;
 
   @Test
-  void attemptThatHasNotBegun_isTakenBackWhenItsLeaseIsRenewed() {
+  void unstartedAttempt_isWithdrawnAtTheFirstRenewal() {
     Attempt attempt = attempt(LEASE);
 
-    assertThat(attempt.renewAt()).isEqualTo(TAKEN_AT + Duration.ofSeconds(12).toNanos());
-    assertThat(attempt.shouldHaveBegun(attempt.renewAt())).isTrue();
+    assertThat(attempt.renewAt()).isEqualTo(CLAIMED_AT + Duration.ofSeconds(12).toNanos());
+    assertThat(attempt.isStartOverdue(attempt.renewAt())).isTrue();
   }
 
-  /** It was taken back after a second and a half, and was due again after its deadline. */
+  /** Withdrawing it at the first renewal would postpone the job past its deadline. */
   @Test
-  void attemptWhoseDeadlineIsNear_hasItsTimeToBegin() {
+  void nearDeadline_doesNotShortenTheStartTimeout() {
     Attempt attempt = attempt(Duration.ofSeconds(6));
 
-    assertThat(attempt.renewAt()).isEqualTo(TAKEN_AT + Duration.ofMillis(1_500).toNanos());
-    assertThat(attempt.shouldHaveBegun(attempt.leaseEndsAt())).isFalse();
+    assertThat(attempt.renewAt()).isEqualTo(CLAIMED_AT + Duration.ofMillis(1_500).toNanos());
+    assertThat(attempt.isStartOverdue(attempt.leaseEndsAt())).isFalse();
   }
 
   private static Attempt attempt(Duration untilItEnds) {
@@ -48,11 +48,11 @@ class AttemptTest {
           terms,
           Registration.of(executor),
           new Engine(
-              ((WorkerBuilder) store.builder().register(executor)).parts(),
+              ((WorkerBuilder) store.builder().register(executor)).context(),
               true,
               () -> {},
               () -> {}),
-          TAKEN_AT);
+          CLAIMED_AT);
     }
   }
 }

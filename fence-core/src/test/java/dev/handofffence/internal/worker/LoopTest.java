@@ -40,9 +40,8 @@ class LoopTest {
     assertThat(loop.join(Duration.ofMinutes(5))).isTrue();
   }
 
-  /** An {@code OutOfMemoryError} once ended the thread that records reports, and no log noticed. */
   @Test
-  void loop_outlivesEveryThrowable() throws Exception {
+  void loop_survivesEveryThrowable() throws Exception {
     List<Throwable> failures =
         List.of(
             new OutOfMemoryError("unable to create native thread"),
@@ -50,63 +49,63 @@ class LoopTest {
             new NoClassDefFoundError("some/Missing"),
             new SQLException("gone", "08006"),
             new IllegalStateException("a mistake"),
-            new FailureWithoutAWord());
+            new UndescribableException());
     next.addAll(failures);
     loop.start();
     awaitSteps(failures.size() + 1);
     WorkerConditions.until(() -> loop.issue() == null);
-    assertThat(loop.isSound()).isTrue();
+    assertThat(loop.isHealthy()).isTrue();
   }
 
-  /** Its class cannot be asked about its cause: describing it fails as well. */
-  private static final class FailureWithoutAWord extends RuntimeException {
+  /** An exception that throws when the loop tries to describe it. */
+  private static final class UndescribableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     @Override
     public synchronized Throwable getCause() {
-      throw new OutOfMemoryError("no memory for words");
+      throw new OutOfMemoryError("Java heap space");
     }
   }
 
   @Test
-  void failure_isKnownUntilAStepSucceeds() {
+  void failedIteration_isReported() {
     Loop failing = failing();
     failing.start();
     WorkerConditions.until(() -> failing.issue() != null);
-    assertThat(failing.isSound()).isFalse();
+    assertThat(failing.isHealthy()).isFalse();
     assertThat(failing.issue())
         .extracting(HealthIssue::problem)
         .isEqualTo(Problem.STORE_UNAVAILABLE);
     failing.stop();
   }
 
-  /** A worker that drained for a minute was once called stale, and a probe may restart for that. */
+  /** Otherwise a liveness probe could restart a worker during a long drain. */
   @Test
-  void loopThatWasStopped_isNeitherSlowNorInTrouble() {
+  void stoppedLoop_isNeitherStalledNorFailing() {
     Loop failing = failing();
     failing.start();
     WorkerConditions.until(() -> failing.issue() != null);
     failing.stop();
     assertThat(failing.join(Duration.ofMinutes(5))).isTrue();
 
-    assertThat(failing.nanosInStep()).isZero();
+    assertThat(failing.nanosInIteration()).isZero();
     assertThat(failing.issue()).isNull();
     assertThat(failing.hasDied()).isFalse();
   }
 
   @Test
-  void threadThatHasEnded_isReported() throws Exception {
+  void deadThread_isReported() throws Exception {
     Thread ended = new Thread(() -> {});
     ended.start();
     ended.join();
     Loop dead = new Loop("test", "Testing", () -> HOUR, () -> {});
     dead.start(task -> ended);
-    assertThat(dead.isSound()).isFalse();
+    assertThat(dead.isHealthy()).isFalse();
     assertThat(dead.hasDied()).isTrue();
   }
 
   @Test
-  void wakeBy_endsALongerPauseAlone() throws Exception {
+  void wakeBy_shortensALongerDelay() throws Exception {
     loop.start();
     awaitSteps(1);
     loop.wakeBy(System.nanoTime() + 2 * HOUR);

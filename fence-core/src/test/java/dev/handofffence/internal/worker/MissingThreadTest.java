@@ -26,11 +26,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A thread that the JVM cannot start is tried again: nothing is forgotten with it. */
+/** Operations are retried when the JVM cannot create a thread. */
 @Timeout(300)
 class MissingThreadTest {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final Store store = new Store();
 
@@ -40,9 +40,9 @@ class MissingThreadTest {
   }
 
   @Test
-  void listenerWithoutAThread_isCalledLater() throws Exception {
+  void completionCallback_isRetried() throws Exception {
     Listening executor = new Listening();
-    Worker.Builder worker = store.builder().register(executor);
+    Worker.Builder builder = store.builder().register(executor);
     UUID work = store.enqueue(executor.contract());
     store
         .worker(
@@ -50,39 +50,40 @@ class MissingThreadTest {
                 executor.contract().name(), String.class, String.class, ProviderSafety.IDEMPOTENT),
             job -> WorkExit.succeeded("sent"))
         .runOnce(1, Duration.ofMinutes(5));
-    CompletionLoop notices =
+    CompletionLoop completions =
         new CompletionLoop(
-            ((WorkerBuilder) worker).parts(), () -> true, failingOnce(Runnable::run), PATIENCE);
+            ((WorkerBuilder) builder).context(), () -> true, failingOnce(Runnable::run), TIMEOUT);
 
-    assertThatThrownBy(notices::tellRest).isInstanceOf(OutOfMemoryError.class);
-    notices.tellRest();
-    notices.end();
+    assertThatThrownBy(completions::deliverAll).isInstanceOf(OutOfMemoryError.class);
+    completions.deliverAll();
+    completions.end();
 
-    assertThat(executor.told).containsExactly(work);
+    assertThat(executor.notified).containsExactly(work);
   }
 
   @Test
-  void executorWhoseLeaseIsLost_isToldLater() {
+  void cancellationAfterLeaseLoss_isRetried() {
     CountDownLatch running = new CountDownLatch(1);
-    CountDownLatch told = new CountDownLatch(1);
+    CountDownLatch notified = new CountDownLatch(1);
     WorkContract<String, String> definition =
         Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofSeconds(1));
     Body<String, String> listening =
         work -> {
           running.countDown();
-          work.cancellation().onCancel(told::countDown);
-          told.await();
+          work.cancellation().onCancel(notified::countDown);
+          notified.await();
           return WorkExit.retryBeforeEffect("stopped");
         };
     UUID work = store.enqueue(definition);
-    WorkerContext parts = ((WorkerBuilder) store.worker(definition, listening)).parts();
-    try (Worker host = DefaultWorker.start(withSignals(parts, failingOnce(parts.signals())))) {
+    WorkerContext context = ((WorkerBuilder) store.worker(definition, listening)).context();
+    try (Worker worker =
+        DefaultWorker.start(withSignals(context, failingOnce(context.signals())))) {
       WorkerConditions.until(() -> running.getCount() == 0);
 
       store.expireLease(work);
 
-      WorkerConditions.until(() -> told.getCount() == 0);
-      assertThat(host.health().state()).isNotEqualTo(WorkerHealth.State.STOPPED);
+      WorkerConditions.until(() -> notified.getCount() == 0);
+      assertThat(worker.health().state()).isNotEqualTo(WorkerHealth.State.STOPPED);
     }
   }
 
@@ -96,23 +97,23 @@ class MissingThreadTest {
     };
   }
 
-  private static WorkerContext withSignals(WorkerContext parts, Executor signals) {
+  private static WorkerContext withSignals(WorkerContext context, Executor signals) {
     return new WorkerContext(
-        parts.options(),
-        parts.attempts(),
-        parts.questions(),
-        parts.invoker(),
-        parts.leases(),
-        parts.rows(),
-        parts.executor(),
+        context.config(),
+        context.attempts(),
+        context.activeReconciliations(),
+        context.invoker(),
+        context.leases(),
+        context.rows(),
+        context.executor(),
         signals,
-        parts.events());
+        context.events());
   }
 
   private static final class Listening
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
-    private final List<UUID> told = new CopyOnWriteArrayList<>();
+    private final List<UUID> notified = new CopyOnWriteArrayList<>();
     private final WorkContract<String, String> contract =
         Store.definition(ProviderSafety.IDEMPOTENT).notifyOnCompletion();
 
@@ -128,7 +129,7 @@ class MissingThreadTest {
 
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
-      told.add(work.id());
+      notified.add(work.id());
     }
   }
 }

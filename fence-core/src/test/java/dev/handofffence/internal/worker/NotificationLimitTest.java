@@ -11,19 +11,19 @@ class NotificationLimitTest {
   private final NotificationLimit limit = new NotificationLimit(() -> now);
 
   @Test
-  void fewNotifications_areWelcome() {
+  void lowRate_isAllowed() {
     for (int i = 0; i < 100; i++) {
-      limit.heard(1);
+      limit.received(1);
       now += TimeUnit.MILLISECONDS.toNanos(11);
       assertThat(limit.isExceeded()).isFalse();
     }
   }
 
   @Test
-  void manyAtOnce_areDoneWithoutForHalfASecond() {
-    limit.heard(10);
+  void burst_disablesNotificationsForHalfASecond() {
+    limit.received(10);
     assertThat(limit.isExceeded()).isFalse();
-    limit.heard(1);
+    limit.received(1);
     assertThat(limit.isExceeded()).isTrue();
     now += TimeUnit.MILLISECONDS.toNanos(499);
     assertThat(limit.isExceeded()).isTrue();

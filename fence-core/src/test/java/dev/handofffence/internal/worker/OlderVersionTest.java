@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Results and reconcilers of Work that an older version of its contract has accepted. */
+/** Results and reconciliation for jobs enqueued under an older contract version. */
 class OlderVersionTest {
 
   record Receipt(String number) {}
@@ -36,10 +36,10 @@ class OlderVersionTest {
   }
 
   @Test
-  void contractThatGotAResult_runsOldWorkWithoutOne() {
+  void addedResultType_isIgnoredForOldJobs() {
     WorkContract<String, Void> old = first("got-a-result", Void.class);
     WorkContract<String, String> newer = second("got-a-result", String.class);
-    accept(old);
+    enqueue(old);
 
     store
         .builder()
@@ -52,10 +52,10 @@ class OlderVersionTest {
   }
 
   @Test
-  void contractWhoseResultHasAnotherFormat_leavesOldWorkToOthers() {
+  void contractWhoseResultHasAnotherFormat_leavesOldJobToOthers() {
     WorkContract<String, String> old = first("other-result", String.class);
     WorkContract<String, Receipt> newer = second("other-result", Receipt.class);
-    accept(old);
+    enqueue(old);
 
     store
         .builder()
@@ -65,10 +65,10 @@ class OlderVersionTest {
   }
 
   @Test
-  void reconciler_decidesAboutOldWork() {
+  void reconciler_resolvesOldJobs() {
     WorkContract<String, String> old = first("reconciled", String.class);
     WorkContract<String, String> newer = second("reconciled", String.class);
-    UUID work = accept(old);
+    UUID work = enqueue(old);
     Worker.Builder worker =
         store
             .builder()
@@ -76,7 +76,7 @@ class OlderVersionTest {
                 Body.executor(
                     newer,
                     running -> WorkExit.ambiguous("lost"),
-                    (asked, token) -> Evidence.applied("found " + asked.payload())));
+                    (job, token) -> Evidence.applied("found " + job.payload())));
     worker.runOnce(100, Duration.ofMinutes(5));
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
 
@@ -93,7 +93,7 @@ class OlderVersionTest {
     return first(name, result).version(2).upgrade(1, String.class, old -> "upgraded " + old);
   }
 
-  private static UUID accept(WorkContract<String, ?> old) {
+  private static UUID enqueue(WorkContract<String, ?> old) {
     return store.queue().enqueueAndCommit(old.request(old.name(), "a note")).workId();
   }
 

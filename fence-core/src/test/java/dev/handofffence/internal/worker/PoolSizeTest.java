@@ -11,13 +11,11 @@ import dev.handofffence.worker.Worker;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How a worker shares a pool with the code that it calls. */
 class PoolSizeTest {
 
-  /** Three listeners that hung once took the last connections of a pool of eight. */
   @ParameterizedTest
   @CsvSource({"5, 1", "8, 2", "9, 2", "10, 3", "100, 3"})
-  void listenersThatHang_leaveExecutorsHalfOfTheConnections(int size, int most) {
+  void stuckCallbacks_leaveHalfOfTheConnectionsForExecutors(int size, int max) {
     try (Store store = new Store();
         HikariDataSource pool = new HikariDataSource()) {
       pool.setMaximumPoolSize(size);
@@ -29,8 +27,8 @@ class PoolSizeTest {
                       Store.definition(ProviderSafety.IDEMPOTENT),
                       work -> WorkExit.succeeded("sent")));
 
-      assertThat(PoolSize.forListeners(((WorkerBuilder) worker).parts().options(), 3))
-          .isEqualTo(most);
+      assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config(), 3))
+          .isEqualTo(max);
     }
   }
 }

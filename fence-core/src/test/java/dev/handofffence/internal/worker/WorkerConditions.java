@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 
-/** Waits for what a thread of the worker brings about. */
+/** Waits for conditions that worker threads establish. */
 final class WorkerConditions {
 
   private WorkerConditions() {}

@@ -20,11 +20,11 @@ final class Rails {
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,EnqueueMatrixTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "WorkerLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
-          + "TenantsTest,WorkerWakeTest#hostThatDoesNotListen_polls,"
+          + "TenantsTest,WorkerWakeTest#workerWithoutNotifications_polls,"
           + "!StoppedRunTest#otherIsolationLevel_doesNothing,"
-          + "!StoppedRunTest#passThatFails_keepsThePlacesOfWhatRuns,"
-          + "!WorkerLossTest#readOnlyServer_isLeftForTheOneThatCanBeWritten,"
-          + "!WorkerLossTest#hostThatIsClosedDuringAnOutage_stopsAllTheSame";
+          + "!StoppedRunTest#failedRun_keepsTheSlotsOfRunningAttempts,"
+          + "!WorkerLossTest#readOnlyServer_causesAReconnect,"
+          + "!WorkerLossTest#close_succeedsDuringAnOutage";
 
   private static final Versions VERSIONS = Versions.read();
 
