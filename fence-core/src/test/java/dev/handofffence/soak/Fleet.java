@@ -67,10 +67,7 @@ final class Fleet implements AutoCloseable {
 
   /** Whether a worker can still do something. */
   boolean isAlive(UUID worker) {
-    String name =
-        stage.database.queryValue(
-            "SELECT max(display_name) FROM durable.worker WHERE worker_id = '" + worker + "'");
-    return workers.stream().anyMatch(known -> known.id().toString().equals(name));
+    return workers.stream().anyMatch(known -> known.id().equals(worker));
   }
 
   /** Kills the one that has run for the longest time, paused or not. */

@@ -128,7 +128,11 @@ class DocumentedLimitsTest {
   }
 
   private static Worker.Builder worker() {
-    return Worker.builder(WorkQueue.of(new PGSimpleDataSource()));
+    return Worker.builder(
+        WorkQueue.builder(new PGSimpleDataSource())
+            .storeId(UUID.randomUUID())
+            .epoch(UUID.randomUUID())
+            .build());
   }
 
   private static Worker.Builder polling(Duration fastest, Duration slowest) {

@@ -7,4 +7,4 @@ import java.util.UUID;
  *
  * @param revision the job's revision when it finished
  */
-public record CompletionEvent(long scopeKey, UUID workId, int revision, long contractKey) {}
+record CompletionEvent(long scopeKey, UUID workId, int revision, long contractKey) {}

@@ -27,21 +27,57 @@ import java.time.Instant;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** SQL for completion events. */
 final class CompletionSql {
 
-  private static final Field<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
-  private static final Field<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
-  private static final Field<Integer> REVISION = param("revision", SQLDataType.INTEGER);
+  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  static final Param<Integer> REVISION = param("revision", SQLDataType.INTEGER);
+  static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
+  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+  static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
 
   /** Caps the exponent of the retry delay, which is at most 15 minutes. */
   private static final int MAX_DOUBLINGS = 10;
 
+  static final Statement DUE = find();
+
+  static final Statement DELETE =
+      Statement.ofRows(
+          deleteFrom(COMPLETION_EVENT)
+              .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(
+                  COMPLETION_EVENT.WORK_ID.in(
+                      select(WORK.WORK_ID)
+                          .from(WORK)
+                          .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                          .and(WORK.WORK_ID.eq(WORK_ID))
+                          .forNoKeyUpdate()
+                          .skipLocked()))
+              .and(COMPLETION_EVENT.REVISION.le(REVISION))
+              .returning(COMPLETION_EVENT.WORK_ID));
+
+  static final Statement READ_WORK =
+      Statement.ofRows(
+          LookupSql.of(
+              WORK.SCOPE_KEY
+                  .eq(SCOPE_KEY)
+                  .and(WORK.WORK_ID.eq(WORK_ID))
+                  // A later event supersedes this one.
+                  .and(
+                      JooqCompat.notExists(
+                          selectOne()
+                              .from(COMPLETION_EVENT)
+                              .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+                              .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
+                              .and(COMPLETION_EVENT.REVISION.gt(REVISION))))));
+
   /** Finds due events of the given contracts in all scopes. Requires the dispatcher role. */
-  static final Script FIND = Script.of(find());
+  static final Script FIND = Script.of(DUE);
 
   /**
    * Deletes an event and the job's earlier events, and reads the job. The lock on the job prevents
@@ -50,52 +86,20 @@ final class CompletionSql {
   static final Script CLAIM =
       Script.of(
           Statement.of(
-              select(
-                  StoreSql.EPOCH_LOCK,
-                  SessionSettings.setLocally(
-                      StoreSql.SCOPES, field("'{' || {0} || '}'", SQLDataType.VARCHAR, SCOPE_KEY)),
-                  StoreSql.LIMIT_IDLE_TIME)),
+              select(StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY), StoreSql.LIMIT_IDLE_TIME)),
           StoreSql.READ,
-          Statement.ofRows(
-              deleteFrom(COMPLETION_EVENT)
-                  .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-                  .and(
-                      COMPLETION_EVENT.WORK_ID.in(
-                          select(WORK.WORK_ID)
-                              .from(WORK)
-                              .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-                              .and(WORK.WORK_ID.eq(WORK_ID))
-                              .forNoKeyUpdate()
-                              .skipLocked()))
-                  .and(COMPLETION_EVENT.REVISION.le(REVISION))
-                  .returning(COMPLETION_EVENT.WORK_ID)),
-          Statement.ofRows(
-              LookupSql.of(
-                  WORK.SCOPE_KEY
-                      .eq(SCOPE_KEY)
-                      .and(WORK.WORK_ID.eq(WORK_ID))
-                      // A later event supersedes this one.
-                      .and(
-                          JooqCompat.notExists(
-                              selectOne()
-                                  .from(COMPLETION_EVENT)
-                                  .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-                                  .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
-                                  .and(COMPLETION_EVENT.REVISION.gt(REVISION)))))));
+          DELETE,
+          READ_WORK);
 
   /** Reschedules an event after its callback failed. */
   static final Script POSTPONE =
       Script.of(
-          Statement.of(
-              select(
-                  SessionSettings.setLocally(
-                      StoreSql.SCOPES,
-                      field("'{' || {0} || '}'", SQLDataType.VARCHAR, SCOPE_KEY)))),
+          Statement.of(select(StoreSql.setScope(SCOPE_KEY))),
           Statement.of(
               update(COMPLETION_EVENT)
                   .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.plus(inline(1)))
                   .set(COMPLETION_EVENT.DUE_AT, nextTry())
-                  .set(COMPLETION_EVENT.CODE, param("code", SQLDataType.VARCHAR))
+                  .set(COMPLETION_EVENT.CODE, CODE)
                   .where(matchesEvent())));
 
   private CompletionSql() {}
@@ -114,20 +118,18 @@ final class CompletionSql {
                 DUE_COMPLETION_EVENT.DUE_AT.le(
                     SessionSettings.function("now", SQLDataType.INSTANT)))
             .orderBy(DUE_COMPLETION_EVENT.DUE_AT)
-            .limit(param("limit", SQLDataType.INTEGER))
+            .limit(LIMIT)
             .asTable("due");
     return Statement.ofRows(
         select(
-                column("due", DUE_COMPLETION_EVENT.SCOPE_KEY),
-                column("due", DUE_COMPLETION_EVENT.WORK_ID),
-                column("due", DUE_COMPLETION_EVENT.REVISION),
-                column("due", DUE_COMPLETION_EVENT.CONTRACT_KEY))
+                column(due, DUE_COMPLETION_EVENT.SCOPE_KEY),
+                column(due, DUE_COMPLETION_EVENT.WORK_ID),
+                column(due, DUE_COMPLETION_EVENT.REVISION),
+                column(due, DUE_COMPLETION_EVENT.CONTRACT_KEY))
             .from(CONTRACT, lateral(due))
-            .where(
-                concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION)
-                    .eq(any(param("contracts", SQLDataType.VARCHAR.array()))))
-            .orderBy(column("due", DUE_COMPLETION_EVENT.DUE_AT))
-            .limit(param("limit", SQLDataType.INTEGER)));
+            .where(concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION).eq(any(CONTRACTS)))
+            .orderBy(column(due, DUE_COMPLETION_EVENT.DUE_AT))
+            .limit(LIMIT));
   }
 
   private static Condition matchesEvent() {

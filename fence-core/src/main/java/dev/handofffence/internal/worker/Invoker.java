@@ -49,7 +49,7 @@ final class Invoker {
             new StoreTransactionOutcomes(config.runtimeDataSource(), config.store()));
     this.transactions = config.queue().transactions();
     this.events = events;
-    this.maxResultBytes = options.queue().maxPayloadBytes();
+    this.maxResultBytes = config.queue().maxPayloadBytes();
   }
 
   void invoke(Attempt attempt) {

@@ -13,11 +13,13 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
@@ -25,7 +27,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.UUID;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -50,7 +51,8 @@ final class WorkerSql {
   private static final Script PREAMBLE =
       Script.of(
           Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.flushesCommit(false))), StoreSql.READ);
-  private static final Script HEARTBEAT = Script.of(sendHeartbeat());
+  private static final Statement UPSERT = upsert();
+  private static final Script HEARTBEAT = Script.of(UPSERT);
   private static final Script DEREGISTER = Script.of(deregister());
   private static final Script LISTEN = Script.of(WakeSql.LISTEN);
   private static final Script UNLISTEN = Script.of(WakeSql.UNLISTEN);
@@ -84,14 +86,14 @@ final class WorkerSql {
     RoundTrip roundTrip =
         new RoundTrip()
             .add(PREAMBLE, new Binds())
-            .add(HEARTBEAT, binds(store, self).set(IDLE.getName(), idle));
+            .add(HEARTBEAT, binds(store, self).set(IDLE, idle));
     if (listens) {
       roundTrip.add(LISTEN, new Binds());
     }
-    List<Rows> results = roundTrip.send(connection, null);
-    Rows row = results.get(1);
+    Results results = roundTrip.send(connection, null);
+    Rows row = results.of(UPSERT);
     return new HeartbeatResult(
-        StoreSql.store(results.get(0)), !row.isEmpty() && row.get(0).get(DRAINS));
+        StoreSql.store(results.of(StoreSql.READ)), !row.isEmpty() && row.single().get(DRAINS));
   }
 
   /** Marks the worker as stopped and executes UNLISTEN. */
@@ -106,18 +108,22 @@ final class WorkerSql {
 
   private static Binds binds(StoreIdentity store, Identity self) {
     return StoreSql.bind(new Binds(), store)
-        .set(WORKER_ID.getName(), self.workerId())
-        .set(DISPLAY_NAME.getName(), self.displayName())
-        .set(TTL.getName(), self.ttl().toNanos() / 1_000);
+        .set(WORKER_ID, self.workerId())
+        .set(DISPLAY_NAME, self.displayName())
+        .set(TTL, self.ttl().toNanos() / 1_000);
   }
 
-  private static Statement sendHeartbeat() {
+  private static Statement upsert() {
 
     return Statement.ofRows(
         insertInto(WORKER)
             .columns(WORKER.WORKER_ID, WORKER.DISPLAY_NAME, WORKER.EPOCH, WORKER.IDLE_UNTIL)
             .select(
-                select(WORKER_ID, DISPLAY_NAME, EPOCH, when(IDLE, after(NOW)).otherwise(NEVER))
+                select(
+                        WORKER_ID,
+                        DISPLAY_NAME,
+                        EPOCH,
+                        when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NEVER))
                     .from(STORE)
                     .where(StoreSql.IS_OURS))
             .onConflict(WORKER.WORKER_ID)
@@ -133,10 +139,5 @@ final class WorkerSql {
             .set(WORKER.STOPPED_AT, NOW)
             .set(WORKER.IDLE_UNTIL, NEVER)
             .where(WORKER.WORKER_ID.eq(WORKER_ID)));
-  }
-
-  /** Adds the heartbeat TTL to a time. */
-  private static Field<Instant> after(Field<Instant> seen) {
-    return field("({0} + {1} * interval '1 microsecond')", SQLDataType.INSTANT, seen, TTL);
   }
 }
