@@ -74,7 +74,7 @@ final class Operators {
         Retries.ask(
             () ->
                 stage.database.queryValue(
-                    "SELECT coalesce(string_agg(worker_id::text, ' '), '') FROM app.handoff"
+                    "SELECT coalesce(string_agg(display_name, ' '), '') FROM app.handoff" + " JOIN durable.worker USING (worker_id)"
                         + " WHERE work_id = '"
                         + work.workId()
                         + "'"));

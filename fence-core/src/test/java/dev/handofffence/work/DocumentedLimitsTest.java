@@ -1,5 +1,6 @@
 package dev.handofffence.work;
 
+import java.util.UUID;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
