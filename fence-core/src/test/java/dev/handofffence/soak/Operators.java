@@ -74,7 +74,8 @@ final class Operators {
         Retries.ask(
             () ->
                 stage.database.queryValue(
-                    "SELECT coalesce(string_agg(display_name, ' '), '') FROM app.handoff" + " JOIN durable.worker USING (worker_id)"
+                    "SELECT coalesce(string_agg(display_name, ' '), '') FROM app.handoff"
+                        + " JOIN durable.worker USING (worker_id)"
                         + " WHERE work_id = '"
                         + work.workId()
                         + "'"));
