@@ -3,10 +3,8 @@ package dev.handofffence.documents;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -119,26 +117,6 @@ class CommandsTest {
   }
 
   private static String read(String suffix) {
-    try (Stream<Path> files = Files.walk(Page.REPOSITORY)) {
-      return files
-          .filter(file -> file.toString().endsWith(suffix))
-          .filter(file -> Arrays.stream(skipped()).noneMatch(file.toString()::contains))
-          .map(CommandsTest::text)
-          .collect(Collectors.joining("\n"));
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
-    }
-  }
-
-  private static String[] skipped() {
-    return new String[] {"/target/", "/.git/"};
-  }
-
-  private static String text(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
-    }
+    return Page.withSuffix(suffix).stream().map(Page::text).collect(Collectors.joining("\n"));
   }
 }

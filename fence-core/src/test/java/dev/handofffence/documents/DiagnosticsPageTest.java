@@ -48,8 +48,8 @@ class DiagnosticsPageTest {
     return """
         # Diagnostics
 
-        Every problem that the library names has a fixed code and fixed texts. They hold no payload, identifier, SQL or
-        server text, so they can be logged and shown as they are. This page is generated from `dev.handofffence.Problem`.
+        Each error has a stable code and a fixed description. These texts contain no application data, SQL or server
+        messages, so they are safe to log and display. This page is generated from `dev.handofffence.Problem`.
 
         """
         + Arrays.stream(Problem.values()).map(DiagnosticsPageTest::entry).collect(joining("\n"));
@@ -61,7 +61,9 @@ class DiagnosticsPageTest {
 
         ## %s %s
 
-        `Problem.%s`. %s
+        `Problem.%s`
+
+        %s
 
         **Fix:** %s
         """
@@ -71,6 +73,7 @@ class DiagnosticsPageTest {
             problem.message(),
             problem.name(),
             problem.cause(),
-            problem.fix());
+            problem.fix())
+        .replaceAll("(?m)^(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines
   }
 }

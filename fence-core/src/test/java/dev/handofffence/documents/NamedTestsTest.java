@@ -3,59 +3,79 @@ package dev.handofffence.documents;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** A guarantee without its test is a rumour: every test that a page names must exist. */
+/** Checks that the tests cited in the documentation exist and run. */
 class NamedTestsTest {
 
-  private static final Pattern NAMED = Pattern.compile("`(\\w+Test)(?:\\.(\\w+))?`");
+  private static final Pattern CITATION = Pattern.compile("`(\\w+Test)(?:\\.(\\w+))?`");
+  private static final Pattern TAG = Pattern.compile("@Tag\\(\"(\\w+)\"\\)");
+  private static final Pattern EXCLUDED_FROM_FULL =
+      Pattern.compile("(?s)<id>full</id>.*?<fence.test.excludedGroups>([^<]*)");
+  private static final Map<String, String> SOURCES =
+      Page.withSuffix("Test.java").stream()
+          .collect(
+              toMap(
+                  file -> Path.of(file.name()).getFileName().toString(),
+                  Page::text,
+                  String::concat));
 
-  private static final Map<String, Path> TESTS =
-      Stream.of("fence-core", "consumer-it")
-          .map(module -> Page.REPOSITORY.resolve(module).resolve("src/test/java"))
-          .filter(Files::exists)
-          .flatMap(NamedTestsTest::testFiles)
-          .collect(toMap(file -> file.getFileName().toString(), file -> file, (a, b) -> a));
+  @Test
+  void everyCitedTest_exists() {
+    List<String> missing =
+        Page.all().stream()
+            .flatMap(
+                page ->
+                    citations(page).stream()
+                        .filter(test -> !exists(test))
+                        .map(test -> page + ": " + test.group()))
+            .toList();
 
-  static List<Page> pages() {
-    return Page.all();
-  }
-
-  @ParameterizedTest
-  @MethodSource("pages")
-  void everyNamedTest_exists(Page page) throws IOException {
-    for (MatchResult test : NAMED.matcher(page.text()).results().toList()) {
-      assertThat(TESTS).containsKey(test.group(1) + ".java");
-      if (test.group(2) != null) {
-        assertThat(Files.readString(TESTS.get(test.group(1) + ".java")))
-            .contains("void " + test.group(2) + "(");
-      }
-    }
+    assertThat(missing).isEmpty();
   }
 
   @Test
-  void guarantees_nameTheirTests() {
+  void everyGuarantee_runsInTheFullBuildOrNamesItsProfile() {
     Page guarantees = Page.of(Page.REPOSITORY.resolve("docs/guarantees.md"));
+    List<String> excluded = tagsExcludedFromFullBuild();
 
-    assertThat(NAMED.matcher(guarantees.text()).results()).hasSizeGreaterThan(30);
+    assertThat(citations(guarantees)).hasSizeGreaterThan(30);
+    for (MatchResult test : citations(guarantees)) {
+      assertThat(source(test)).as(test.group()).doesNotContainPattern("@Disabled\\b");
+      TAG.matcher(source(test))
+          .results()
+          .map(tag -> tag.group(1))
+          .filter(excluded::contains)
+          .forEach(
+              tag ->
+                  assertThat(guarantees.text().lines())
+                      .as("a line that names the profile for %s", test.group())
+                      .anyMatch(line -> line.contains(test.group()) && line.contains("-P" + tag)));
+    }
   }
 
-  private static Stream<Path> testFiles(Path folder) {
-    try (Stream<Path> files = Files.walk(folder)) {
-      return files.filter(file -> file.toString().endsWith(".java")).toList().stream();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private static List<String> tagsExcludedFromFullBuild() {
+    String pom = Page.of(Page.REPOSITORY.resolve("pom.xml")).text();
+    return List.of(
+        EXCLUDED_FROM_FULL.matcher(pom).results().findFirst().orElseThrow().group(1).split(","));
+  }
+
+  private static List<MatchResult> citations(Page page) {
+    return CITATION.matcher(page.text()).results().toList();
+  }
+
+  private static boolean exists(MatchResult test) {
+    return test.group(2) == null
+        ? !source(test).isEmpty()
+        : source(test).contains("void " + test.group(2) + "(");
+  }
+
+  private static String source(MatchResult test) {
+    return SOURCES.getOrDefault(test.group(1) + ".java", "");
   }
 }

@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** One page of the documentation, with its code blocks. */
+/** A documentation page or another text file in the repository. */
 record Page(String name, String text) {
 
   static final Path REPOSITORY = Path.of("..");
@@ -29,11 +29,29 @@ record Page(String name, String text) {
 
   /** Returns all documentation pages. */
   static List<Page> all() {
-    try (Stream<Path> docs = Files.walk(REPOSITORY.resolve("docs"))) {
-      Stream<Path> top = Stream.of("README.md", "CONTRIBUTING.md").map(REPOSITORY::resolve);
-      return Stream.concat(top, docs.filter(file -> file.toString().endsWith(".md")).sorted())
-          .map(Page::of)
-          .toList();
+    return withSuffix(".md");
+  }
+
+  /** Returns the repository's files with one of the suffixes, excluding build output. */
+  static List<Page> withSuffix(String... suffixes) {
+    return files(REPOSITORY)
+        .filter(file -> Stream.of(suffixes).anyMatch(file.toString()::endsWith))
+        .sorted()
+        .map(Page::of)
+        .toList();
+  }
+
+  /** Does not enter build directories, where concurrent tests create and delete files. */
+  private static Stream<Path> files(Path path) {
+    if (!Files.isDirectory(path)) {
+      return Stream.of(path);
+    }
+    try (Stream<Path> children = Files.list(path)) {
+      return children
+          .filter(child -> !child.getFileName().toString().matches("target|\\.(?!github).*"))
+          .flatMap(Page::files)
+          .toList()
+          .stream();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
