@@ -9,13 +9,10 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A connection of the library's own in autocommit mode, on which one round trip is one transaction
- * that has committed when it returns.
- */
+/** Borrows a connection in autocommit mode, in which each round trip is one transaction. */
 public final class AutocommitConnection {
 
-  /** The oldest PostgreSQL whose features the statements use. */
+  /** The minimum supported PostgreSQL major version. */
   public static final int OLDEST_SERVER = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(AutocommitConnection.class);
@@ -23,13 +20,12 @@ public final class AutocommitConnection {
   private AutocommitConnection() {}
 
   /**
-   * Opens a connection, uses it and gives it back as it was.
+   * Runs a function with a borrowed connection, then restores and closes the connection.
    *
-   * @param operation what is being done, for the message of a failure
-   * @throws FenceException DUR101 when its isolation level is not READ COMMITTED or the driver
-   *     cannot send several statements at once; DUR103 when there is no connection, it is lost, or
-   *     the server is too old
-   * @throws org.jooq.exception.DataAccessException any other failure of the database
+   * @param operation the subject of error messages
+   * @throws FenceException DUR101 if the isolation level is not READ COMMITTED or a driver option
+   *     is unsupported; DUR103 if the connection fails or the server is too old
+   * @throws org.jooq.exception.DataAccessException for any other database error
    */
   public static <T> T with(DataSource source, String operation, SqlFunction<T> use) {
     return withAnyIsolation(
@@ -44,13 +40,8 @@ public final class AutocommitConnection {
   }
 
   /**
-   * The same for statements that check the isolation level themselves, or judge nothing by what
-   * they read: spares the trip that asks for it.
-   *
-   * @param operation what is being done, for the message of a failure
-   * @throws FenceException DUR101 when the driver cannot send several statements at once; DUR103
-   *     when there is no connection, it is lost, or the server is too old
-   * @throws org.jooq.exception.DataAccessException any other failure of the database
+   * Like {@link #with}, but saves the round trip that checks the isolation level. For statements
+   * that check it themselves or do not depend on it.
    */
   public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> use) {
     Connection connection = open(source);
@@ -70,7 +61,7 @@ public final class AutocommitConnection {
       throw e;
     } finally {
       if (!isAutocommit) {
-        endAutocommit(connection);
+        restoreManualCommit(connection);
       }
       close(connection);
     }
@@ -79,8 +70,8 @@ public final class AutocommitConnection {
   private static RuntimeException failure(
       Connection connection, String operation, SQLException failure) {
     return FailureKind.of(failure) == FailureKind.NOT_GRANTED
-        ? GrantedRolesSql.otherLogins(connection)
-            .<RuntimeException>map(logins -> SqlFailure.ofUnknownRole(operation, logins, failure))
+        ? GrantedRolesSql.describeServiceRoles(connection)
+            .<RuntimeException>map(roles -> SqlFailure.ofUnknownRole(operation, roles, failure))
             .orElseGet(() -> SqlFailure.ofStatement(operation, failure))
         : SqlFailure.ofStatement(operation, failure);
   }
@@ -102,8 +93,8 @@ public final class AutocommitConnection {
     }
   }
 
-  /** Not every pool does it: the next borrower's statements would commit one by one. */
-  private static void endAutocommit(Connection connection) {
+  /** Some pools do not reset autocommit for the next borrower. */
+  private static void restoreManualCommit(Connection connection) {
     try {
       connection.setAutoCommit(false);
     } catch (SQLException e) {
@@ -111,7 +102,7 @@ public final class AutocommitConnection {
     }
   }
 
-  /** The statements have committed or failed by now; a failing close changes neither. */
+  /** A failure to close is only logged, because the transaction has already completed. */
   private static void close(Connection connection) {
     try {
       connection.close();

@@ -10,21 +10,21 @@ import java.util.function.Function;
 import org.jooq.Configuration;
 import org.jooq.ConnectionProvider;
 
-/** A transaction that the caller has begun and will end. */
+/** Access to a transaction that the caller manages. */
 public final class CallersTransaction {
 
   private CallersTransaction() {}
 
-  /** Runs with the connection of the caller's jOOQ transaction and gives it back. */
+  /** Runs a function with the connection of a jOOQ transaction. */
   public static <T> T with(Configuration transaction, Function<Connection, T> use) {
     try {
       return use(transaction, use::apply);
     } catch (SQLException e) {
-      throw new IllegalStateException("The function throws none", e);
+      throw new IllegalStateException("Unexpected checked exception", e);
     }
   }
 
-  /** Does the same for what may fail. */
+  /** Like {@link #with}, for a function that throws {@link SQLException}. */
   public static <T> T use(Configuration transaction, SqlFunction<T> use) throws SQLException {
     ConnectionProvider provider = transaction.connectionProvider();
     Connection connection = provider.acquire();
@@ -39,10 +39,10 @@ public final class CallersTransaction {
   }
 
   /**
-   * Checks what the driver knows without asking the server.
+   * Validates the connection without a round trip.
    *
-   * @throws FenceException DUR101 when there is no transaction in which something can be written,
-   *     or the driver cannot send it
+   * @throws FenceException DUR101 if there is no read-write transaction or a driver option is
+   *     unsupported
    */
   public static void require(Connection connection) {
     try {
@@ -54,15 +54,11 @@ public final class CallersTransaction {
       }
       requireSupportedModes(connection);
     } catch (SQLException e) {
-      throw SqlFailure.ofStatement("Looking at the transaction", e);
+      throw SqlFailure.ofStatement("Checking the transaction", e);
     }
   }
 
-  /**
-   * Checks that several statements can be one round trip.
-   *
-   * @throws FenceException DUR101 when the driver cannot do that
-   */
+  /** Throws DUR101 if a driver option is unsupported. */
   static void requireSupportedModes(Connection connection) throws SQLException {
     Optional<String> unsupported = DriverModes.unsupported(connection);
     if (unsupported.isPresent()) {
@@ -70,8 +66,8 @@ public final class CallersTransaction {
     }
   }
 
-  /** Returns the DUR101 for what was observed. */
-  public static FenceException required(String observed) {
-    return new FenceException(Problem.TRANSACTION_REQUIRED, observed);
+  /** Creates a DUR101 exception. */
+  public static FenceException required(String detail) {
+    return new FenceException(Problem.TRANSACTION_REQUIRED, detail);
   }
 }

@@ -7,9 +7,7 @@ import java.util.Set;
 import org.postgresql.PGConnection;
 import org.postgresql.jdbc.PreferQueryMode;
 
-/**
- * Settings of the driver with which several statements cannot be one round trip, or write nothing.
- */
+/** Detects driver options that prevent writes or multi-statement round trips. */
 final class DriverModes {
 
   /** The modes in which a script is prepared on the server and sent with one Sync. */
@@ -18,10 +16,10 @@ final class DriverModes {
 
   private DriverModes() {}
 
-  /** Names what stands in the way, without asking the server. */
+  /** Describes the first unsupported option. Needs no round trip. */
   static Optional<String> unsupported(Connection connection) throws SQLException {
     if (connection.isReadOnly()) {
-      return Optional.of("readOnly=true, where the library has to write");
+      return Optional.of("readOnly=true is not supported; use a read-write connection");
     }
     if (!connection.isWrapperFor(PGConnection.class)) {
       return Optional.of("the connection is not one of PostgreSQL's driver");
@@ -31,10 +29,9 @@ final class DriverModes {
       return Optional.of(
           "preferQueryMode="
               + driver.getPreferQueryMode().value()
-              + ", where only extended and extendedForPrepared are supported");
+              + " is not supported; use extended or extendedForPrepared");
     } else if (driver.getPrepareThreshold() < 0) {
-      return Optional.of(
-          "prepareThreshold=-1, with which the driver cannot repeat several statements sent at once");
+      return Optional.of("prepareThreshold=-1 is not supported; use 0 or a positive value");
     }
     return Optional.empty();
   }

@@ -8,21 +8,21 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Kind of a failure of the store, decided by its SQLSTATE alone. */
+/** Classifies database failures by SQLSTATE. */
 public enum FailureKind {
-  /** The server cannot be reached, is going away, or has no room: worth another try later. */
+  /** The server is unreachable, shutting down or out of connections. Retry later. */
   UNAVAILABLE(Problem.STORE_UNAVAILABLE),
-  /** There is no schema, or not the one that the statements were written for. */
+  /** The schema is missing or incomplete. */
   SCHEMA_MISSING(Problem.SCHEMA_MISSING),
   /** A grant is missing: the role scripts were not run after the last migration. */
   NOT_GRANTED(Problem.SCHEMA_INCONSISTENT),
-  /** A lock was not free, or the transaction was the victim of a deadlock: nothing happened. */
+  /** A lock timeout, deadlock, serialization failure or canceled statement. Nothing was changed. */
   BUSY(null),
-  /** Anything else: a mistake of the library's or a change of the schema. */
+  /** Any other failure, such as a bug or a modified schema. */
   OTHER(null);
 
-  /** Causes can go in circles. */
-  private static final int DEEPEST_CAUSE = 20;
+  /** Guards against cyclic cause chains. */
+  private static final int MAX_CAUSE_DEPTH = 20;
 
   private static final Set<String> UNAVAILABLE_STATES =
       Set.of(
@@ -35,26 +35,26 @@ public enum FailureKind {
     this.problem = problem;
   }
 
-  /** Classifies by the first SQLException of the causes. Never throws. */
+  /** Classifies the first SQLException in the cause chain. Never throws. */
   public static FailureKind of(Throwable failure) {
     try {
       return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-          .limit(DEEPEST_CAUSE)
+          .limit(MAX_CAUSE_DEPTH)
           .filter(SQLException.class::isInstance)
           .findFirst()
           .map(sql -> ofState((SQLException) sql))
           .orElse(OTHER);
-    } catch (RuntimeException e) { // of a getCause() that is not the JDK's
+    } catch (RuntimeException e) { // thrown by an overridden getCause()
       return OTHER;
     }
   }
 
-  /** Returns the problem that stops a pass; empty when it concerns one step only. */
+  /** Returns the problem that stops a worker run, or empty if only one operation is affected. */
   public Optional<Problem> problem() {
     return Optional.ofNullable(problem);
   }
 
-  /** Whether the other rows of a statement may do without the one that failed. */
+  /** Returns whether a single row may have failed the batch, so that the others could succeed. */
   public boolean mayConcernOneRow() {
     return this == NOT_GRANTED || this == OTHER;
   }

@@ -12,22 +12,19 @@ import java.util.Optional;
 import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
-/** The logins that a store was set up for, from the catalog that every login may read. */
+/** Finds the store's service roles in the system catalog, which every role can read. */
 final class GrantedRolesSql {
 
-  private static final Field<String> LOGINS = field(name("logins"), SQLDataType.VARCHAR);
+  private static final Field<String> ROLES = field(name("roles"), SQLDataType.VARCHAR);
 
-  /**
-   * Each has a privilege that no other service has, and that no monitor needs. Null when this login
-   * is one of them.
-   */
-  private static final Statement OTHERS =
+  /** Recognizes each role by a privilege unique to it. Null if the current role is one of them. */
+  private static final Statement SERVICE_ROLES =
       Statement.ofRows(
           resultQuery(
                   """
                   select case when not bool_or(pg_catalog.pg_has_role(g.grantee, 'USAGE'))
                     then string_agg(pg_catalog.pg_get_userbyid(g.grantee) || ' is its ' || s.service, ', ' order by s.service desc)
-                    end as logins
+                    end as roles
                   from (select 'runtime', c.relacl, c.relowner, 'INSERT' from pg_catalog.pg_class c
                         where c.relnamespace = (select oid from pg_catalog.pg_namespace where nspname = 'durable')
                           and c.relname = 'work'
@@ -38,20 +35,20 @@ final class GrantedRolesSql {
                     cross join lateral pg_catalog.aclexplode(s.acl) as g
                   where g.privilege_type = s.privilege and g.grantee not in (0, s.owner)
                   """)
-              .coerce(LOGINS));
+              .coerce(ROLES));
 
   private GrantedRolesSql() {}
 
   /**
-   * Returns the logins with their services after a statement of this one was refused.
+   * Describes the service roles for a privilege error.
    *
-   * @return empty when this is one of them, there is none yet, or they cannot be asked for
+   * @return empty if the current role is one of them, none exist, or the query fails
    */
-  static Optional<String> otherLogins(Connection connection) {
+  static Optional<String> describeServiceRoles(Connection connection) {
     try {
-      return Optional.ofNullable(RoundTrip.query(connection, OTHERS).get(0).get(LOGINS));
+      return Optional.ofNullable(RoundTrip.query(connection, SERVICE_ROLES).single().get(ROLES));
     } catch (SQLException e) {
-      return Optional.empty(); // the refusal itself is still told
+      return Optional.empty(); // the caller still reports the original error
     }
   }
 }

@@ -4,18 +4,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
-/** A transaction of the library's own over several round trips. */
+/** A library-managed transaction that spans several round trips. */
 public final class OwnTransaction {
 
   private OwnTransaction() {}
 
   /**
-   * Runs statements and commits, or rolls back when they throw.
-   *
-   * @param operation what is being done, for the message of a failure
-   * @throws dev.handofffence.FenceException DUR101 when the isolation level is not READ COMMITTED;
-   *     DUR103 when there is no connection, it is lost, or the server is too old
-   * @throws org.jooq.exception.DataAccessException any other failure of the database
+   * Runs statements and commits, or rolls back if they throw. Failures are translated as in {@link
+   * AutocommitConnection#with}.
    */
   public static <T> T run(DataSource source, String operation, SqlFunction<T> statements) {
     return AutocommitConnection.with(source, operation, connection -> run(connection, statements));

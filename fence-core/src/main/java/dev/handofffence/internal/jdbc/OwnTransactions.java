@@ -14,12 +14,12 @@ import org.jooq.impl.DefaultConfiguration;
 public final class OwnTransactions implements TransactionRunner {
 
   private final Configuration configuration;
-  private final Configuration untouched;
+  private final Configuration anyIsolation;
 
   public OwnTransactions(DataSource database) {
     this.configuration =
         new DefaultConfiguration().set(new ReadCommitted(database)).set(SQLDialect.POSTGRES);
-    this.untouched = configuration.derive(new DataSourceConnectionProvider(database));
+    this.anyIsolation = configuration.derive(new DataSourceConnectionProvider(database));
   }
 
   @Override
@@ -28,16 +28,13 @@ public final class OwnTransactions implements TransactionRunner {
   }
 
   /**
-   * The same without the trip that asks for the isolation level: the body's first statement sets
-   * it.
+   * Saves the round trip that checks the isolation level. The body's first statement must set it.
    */
   public <T> T inUntouched(TransactionalCallable<T> body) {
-    return untouched.dsl().transactionResult(body);
+    return anyIsolation.dsl().transactionResult(body);
   }
 
-  /**
-   * Some pools hand out connections with another isolation level, and take them back as they are.
-   */
+  /** Switches connections to READ COMMITTED if the pool uses another level. */
   private static final class ReadCommitted extends DataSourceConnectionProvider {
 
     ReadCommitted(DataSource database) {

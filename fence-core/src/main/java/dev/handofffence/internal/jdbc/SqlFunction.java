@@ -3,7 +3,7 @@ package dev.handofffence.internal.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** Something to do with a connection. */
+/** A function of a JDBC connection. */
 @FunctionalInterface
 public interface SqlFunction<T> {
 

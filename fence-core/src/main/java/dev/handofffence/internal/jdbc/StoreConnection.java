@@ -11,20 +11,18 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that one thread of a worker keeps to itself, so that no other use of the pool can
- * hold it up. It is replaced after a failure, and refused with DUR101 when its isolation level is
- * not READ COMMITTED or the driver cannot send several statements at once. For one thread; any may
- * ask {@link #isOpen}.
+ * A connection dedicated to one worker thread, so that an exhausted pool cannot block that thread.
+ * It is replaced after a failure. An unsupported isolation level or driver option causes DUR101.
+ * Only {@link #isOpen} is thread-safe.
  */
 public final class StoreConnection implements AutoCloseable {
 
-  /** Longer than any trip of a worker takes; a half-open socket would block for ever. */
-  private static final Duration LONGEST_TRIP = Duration.ofSeconds(20);
+  /** Without a timeout, a half-open socket would block indefinitely. */
+  private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(20);
 
-  /** How long a connection that was idle may take to prove that it lives. */
-  private static final Duration PROOF = Duration.ofSeconds(2);
+  private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Firewalls and load balancers drop connections that were idle for some minutes, unseen. */
+  /** Firewalls and load balancers silently drop connections after a few idle minutes. */
   private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final String CANNOT_CONNECT = "08001";
@@ -45,13 +43,11 @@ public final class StoreConnection implements AutoCloseable {
     this.clock = clock;
   }
 
-  /**
-   * Opens the connection unless it is open. One that was idle for a minute is used for a moment, so
-   * that it stays open.
-   */
+  /** Opens the connection if necessary. Validates it after an idle minute, which keeps it alive. */
   public void open() throws SQLException {
     Connection open = use();
-    if (clock.getAsLong() - usedAt > IDLE_NANOS && !inOneRoundTrip(PROOF, c -> c.isValid(0))) {
+    if (clock.getAsLong() - usedAt > IDLE_NANOS
+        && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
       abandon(open);
       close();
       use();
@@ -62,24 +58,17 @@ public final class StoreConnection implements AutoCloseable {
     return connection != null;
   }
 
-  /**
-   * Runs statements that are sent in one round trip, as a transaction that the server begins and
-   * commits within that trip.
-   */
+  /** Runs one round trip in autocommit mode, with the default network timeout. */
   public <T> T inOneRoundTrip(SqlFunction<T> statements) throws SQLException {
-    return inOneRoundTrip(LONGEST_TRIP, statements);
+    return inOneRoundTrip(NETWORK_TIMEOUT, statements);
   }
 
-  /**
-   * The same with a bound of its own.
-   *
-   * @param most how long the server may be silent before the connection is given up
-   */
-  public <T> T inOneRoundTrip(Duration most, SqlFunction<T> statements) throws SQLException {
+  /** Runs one round trip in autocommit mode, and discards the connection if it times out. */
+  public <T> T inOneRoundTrip(Duration timeout, SqlFunction<T> statements) throws SQLException {
     Connection open = use();
     usedAt = clock.getAsLong();
     try {
-      open.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, most.toMillis())));
+      open.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
       return statements.apply(open);
     } catch (SQLException | RuntimeException failure) {
       if (FailureKind.of(failure).lostConnection()) {
@@ -94,8 +83,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Ends a connection after an {@link Error}. It may have answers that were not read: the next user
-   * of the pool would take them for its own.
+   * Aborts a connection after an {@link Error}, so that the next borrower cannot receive unread
+   * responses.
    */
   static void abandon(Connection connection) {
     try {
@@ -105,7 +94,7 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
-  /** Gives the connection back. Idempotent; the next use opens another. */
+  /** Releases the connection. Idempotent; the next use opens a new one. */
   @Override
   public void close() {
     Connection open = connection;
@@ -130,8 +119,8 @@ public final class StoreConnection implements AutoCloseable {
     try {
       wasAutoCommit = opened.getAutoCommit();
       networkTimeout = opened.getNetworkTimeout();
-      opened.setNetworkTimeout(Runnable::run, Math.toIntExact(LONGEST_TRIP.toMillis()));
-      opened.setAutoCommit(true); // asking for the isolation level would begin a transaction
+      opened.setNetworkTimeout(Runnable::run, Math.toIntExact(NETWORK_TIMEOUT.toMillis()));
+      opened.setAutoCommit(true); // reading the isolation level would begin a transaction
       requireSupported(opened);
       isUsable = true;
     } finally {
@@ -152,12 +141,12 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
-  /** Pools throw exceptions of their own, unchecked ones, when they cannot start. */
+  /** Pools throw unchecked exceptions when they fail to start. */
   private Connection connect() throws SQLException {
     try {
       return source.getConnection();
     } catch (RuntimeException e) {
-      throw new SQLException("The data source gave no connection", CANNOT_CONNECT, e);
+      throw new SQLException("Could not obtain a connection", CANNOT_CONNECT, e);
     }
   }
 
@@ -166,7 +155,7 @@ public final class StoreConnection implements AutoCloseable {
       open.setAutoCommit(wasAutoCommit);
       open.setNetworkTimeout(Runnable::run, networkTimeout);
     } catch (SQLException e) {
-      // A broken connection: closing it, which was tried, is all that can be done.
+      // The connection is broken and has been closed.
     }
   }
 }

@@ -5,7 +5,7 @@ import java.io.Serial;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The store is not one that this runtime may use: nothing was done in it. */
+/** Thrown when this runtime must not use the store. Nothing was changed. */
 public final class UnusableStoreException extends RuntimeException {
 
   @Serial private static final long serialVersionUID = 1L;
@@ -17,11 +17,7 @@ public final class UnusableStoreException extends RuntimeException {
     this(problem, null);
   }
 
-  /**
-   * Keeps what was seen beside the problem.
-   *
-   * @param observed a fixed text, for the log; null when the problem says it all
-   */
+  /** Creates an exception. The optional detail is logged and must not contain application data. */
   public UnusableStoreException(Problem problem, @Nullable String detail) {
     super(problem.code() + " " + problem.message());
     this.problem = problem;
@@ -32,12 +28,11 @@ public final class UnusableStoreException extends RuntimeException {
     return problem;
   }
 
-  /** Returns what to log: the code, and what was seen where that says more. */
+  /** Returns the code and detail for logging. */
   public String describe() {
     return detail == null ? problem.code() : problem.code() + ", " + detail;
   }
 
-  /** Returns what was seen beside the problem. */
   public Optional<String> detail() {
     return Optional.ofNullable(detail);
   }

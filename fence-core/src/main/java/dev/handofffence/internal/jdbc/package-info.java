@@ -1,4 +1,4 @@
-/** The only place where transactions of the library's own begin and end. */
+/** Connection handling and the boundaries of library-managed transactions. */
 @NullMarked
 package dev.handofffence.internal.jdbc;
 

@@ -19,11 +19,10 @@ import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One column of a table that travels as one array parameter per column, so that one and a thousand
- * rows are the same statement.
+ * A column of an {@link ArrayTable}.
  *
- * @param field how SQL sees it
- * @param value where its values come from
+ * @param field the column in SQL
+ * @param value extracts the column's value from an object
  */
 public record ArrayColumn<S, T>(Field<T> field, Function<S, ? extends @Nullable T> value) {
 
@@ -44,17 +43,14 @@ public record ArrayColumn<S, T>(Field<T> field, Function<S, ? extends @Nullable 
   }
 
   /**
-   * Returns a length of time as it travels: an interval would be read in the session's style. Parts
-   * of a microsecond are cut off.
+   * Converts a duration to whole microseconds. Unlike an interval, a number does not depend on the
+   * session's IntervalStyle.
    */
   public static @Nullable Long micros(@Nullable Duration length) {
     return length == null ? null : TimeUnit.MICROSECONDS.convert(length);
   }
 
-  /**
-   * Binds the values. When all of them are null an empty array is sent: beside the other columns it
-   * reads the same.
-   */
+  /** Binds the values. If all are null, it sends an empty array, which unnest pads with nulls. */
   public void bind(Binds binds, List<? extends S> sources) {
     Object[] values = (Object[]) Array.newInstance(field.getType(), sources.size());
     boolean isEmpty = true;
@@ -65,7 +61,7 @@ public record ArrayColumn<S, T>(Field<T> field, Function<S, ? extends @Nullable 
     binds.set(parameterName(), isEmpty ? Arrays.copyOf(values, 0) : values);
   }
 
-  /** The values of all rows. */
+  /** Returns the array parameter. */
   public Param<T[]> parameter() {
     return param(parameterName(), field.getDataType().array());
   }

@@ -13,16 +13,16 @@ import org.postgresql.PGConnection;
 import org.postgresql.util.PGobject;
 
 /**
- * Values of named parameters. Only types that the driver sends with a known type: a bind of
- * unspecified type costs a round trip from the sixth execution on.
+ * The values of named parameters. Every value is sent with an explicit type, because an unspecified
+ * type costs an extra round trip once the statement is prepared.
  */
 public final class Binds {
 
   private static final String[] NO_NAMES = {};
   private static final @Nullable Object[] NO_VALUES = {};
-  private static final int ROOM = 12;
+  private static final int INITIAL_CAPACITY = 12;
 
-  /** Few enough to be looked through, and less to make than a map for every trip. */
+  /** A linear search is cheaper than allocating a map for each round trip. */
   private String[] names = NO_NAMES;
 
   private @Nullable Object[] values = NO_VALUES;
@@ -59,9 +59,9 @@ public final class Binds {
 
   private int add(String name) {
     if (size == names.length) {
-      int room = Math.max(ROOM, 2 * size);
-      names = Arrays.copyOf(names, room);
-      values = Arrays.copyOf(values, room);
+      int capacity = Math.max(INITIAL_CAPACITY, 2 * size);
+      names = Arrays.copyOf(names, capacity);
+      values = Arrays.copyOf(values, capacity);
     }
     names[size] = name;
     return size++;
@@ -77,11 +77,11 @@ public final class Binds {
   }
 
   Object get(String name) {
-    int place = indexOf(name);
-    if (place == -1) {
+    int index = indexOf(name);
+    if (index == -1) {
       throw new IllegalStateException("No value for parameter " + name);
     }
-    Object value = values[place];
+    Object value = values[index];
     if (value == null) {
       throw new IllegalStateException(
           "Parameter " + name + " is null; send it as an array element or inline it");
@@ -120,10 +120,7 @@ public final class Binds {
     }
   }
 
-  /**
-   * Many applications have {@code stringtype=unspecified} in their URL, for columns of type json:
-   * {@code setString} gives no type then.
-   */
+  /** {@code setString} sends no type if the JDBC URL has {@code stringtype=unspecified}. */
   private static PGobject typed(String value) throws SQLException {
     PGobject text = new PGobject();
     text.setType("text");
@@ -131,7 +128,7 @@ public final class Binds {
     return text;
   }
 
-  /** Numbers travel as they are: no object for each, and no text. */
+  /** Sends a primitive array in binary format, without boxing. */
   private static void setArray(PreparedStatement statement, int index, String type, Object array)
       throws SQLException {
     PGConnection connection = statement.getConnection().unwrap(PGConnection.class);

@@ -8,8 +8,8 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Reads the process ids out of the detail that {@code durable.lock_exclusively} raises: asked
- * afterwards, the server might name others.
+ * Parses the blocking process ids from an error of {@code durable.lock_exclusively}. A later query
+ * might find different blockers.
  */
 public final class BlockingBackends {
 
@@ -17,7 +17,7 @@ public final class BlockingBackends {
 
   private BlockingBackends() {}
 
-  /** Returns the ids; none when the failure names none. */
+  /** Returns the process ids, or an empty list if the error has none. */
   public static List<Integer> namedIn(SQLException failure) {
     ServerErrorMessage message =
         failure instanceof PSQLException e ? e.getServerErrorMessage() : null;

@@ -23,21 +23,21 @@ import org.jooq.types.YearToSecond;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PGInterval;
 
-/** Reads one column of a row: chosen once, when its statement is made, by the column's type. */
+/** Decodes one result column. The decoder is chosen by type when the statement is built. */
 @FunctionalInterface
 public interface ColumnDecoder {
 
-  /** By what the server's value is in Java, before the column's own converter. */
+  /** Decoders by database type, before the field's converter is applied. */
   Map<Class<?>, ColumnDecoder> BY_TYPE =
       Map.ofEntries(
           entry(String.class, ResultSet::getString),
           entry(byte[].class, ResultSet::getBytes),
           entry(BigDecimal.class, ResultSet::getBigDecimal),
-          entry(Boolean.class, unlessNull(ResultSet::getBoolean)),
-          entry(Short.class, unlessNull(ResultSet::getShort)),
-          entry(Integer.class, unlessNull(ResultSet::getInt)),
-          entry(Long.class, unlessNull(ResultSet::getLong)),
-          entry(Double.class, unlessNull(ResultSet::getDouble)),
+          entry(Boolean.class, nullable(ResultSet::getBoolean)),
+          entry(Short.class, nullable(ResultSet::getShort)),
+          entry(Integer.class, nullable(ResultSet::getInt)),
+          entry(Long.class, nullable(ResultSet::getLong)),
+          entry(Double.class, nullable(ResultSet::getDouble)),
           entry(UUID.class, (rows, column) -> rows.getObject(column, UUID.class)),
           entry(Instant.class, ColumnDecoder::instant),
           entry(YearToSecond.class, ColumnDecoder::interval),
@@ -46,11 +46,7 @@ public interface ColumnDecoder {
           entry(Integer[].class, ColumnDecoder::array),
           entry(Long[].class, ColumnDecoder::array));
 
-  /**
-   * Reads the current row's value.
-   *
-   * @param column from 1, as JDBC counts
-   */
+  /** Reads a value of the current row. The column index starts at 1. */
   @Nullable Object read(ResultSet rows, int column) throws SQLException;
 
   /**
@@ -72,7 +68,7 @@ public interface ColumnDecoder {
     return (rows, column) -> converter.from(type.cast(raw.read(rows, column)));
   }
 
-  /** Reads an enum of the schema; a label that these types do not have fails. */
+  /** Decodes a schema enum, and rejects unknown labels. */
   private static ColumnDecoder literal(Class<?> type) {
     Map<String, Object> constants =
         Arrays.stream(type.getEnumConstants())
@@ -87,8 +83,8 @@ public interface ColumnDecoder {
     };
   }
 
-  /** The driver's getters of primitive values say afterwards whether there was one. */
-  private static ColumnDecoder unlessNull(ColumnDecoder primitive) {
+  /** Maps SQL NULL to null for getters that return a primitive. */
+  private static ColumnDecoder nullable(ColumnDecoder primitive) {
     return (rows, column) -> {
       Object value = primitive.read(rows, column);
       return rows.wasNull() ? null : value;
@@ -104,7 +100,7 @@ public interface ColumnDecoder {
   }
 
   private static @Nullable YearToSecond interval(ResultSet rows, int column) throws SQLException {
-    // Not with the class, for which the driver makes a length of zero out of null.
+    // getObject(column, PGInterval.class) would turn null into a zero interval.
     PGInterval interval = (PGInterval) rows.getObject(column);
     return interval == null
         ? null
@@ -113,7 +109,7 @@ public interface ColumnDecoder {
             dayToSecond(length(interval)));
   }
 
-  /** Of the length without its sign, which jOOQ loses from what is shorter than a second. */
+  /** Converts the absolute value, because jOOQ drops the sign of sub-second durations. */
   private static DayToSecond dayToSecond(Duration length) {
     DayToSecond size = DayToSecond.valueOf(length.abs());
     return length.isNegative() ? size.neg() : size;

@@ -8,7 +8,7 @@ import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
 
-/** Columns of the named steps of a statement, typed as the table columns they come from. */
+/** Typed references to the columns of CTEs and derived tables. */
 public final class Columns {
 
   private Columns() {}
@@ -22,9 +22,8 @@ public final class Columns {
   }
 
   /**
-   * Begins to join a table by its key with rows that were found before. With {@code =} the server
-   * may read the whole table for each of them: that looked cheap if the table was empty when the
-   * plan was made.
+   * Joins on the scope key in a form that forces an index lookup. With {@code =}, a plan cached
+   * while the table was empty may scan the whole table for each row.
    */
   public static Condition isScope(Field<Long> scopeKey, Field<Long> found) {
     return DSL.condition("{0} = any (array [{1}])", scopeKey, found);

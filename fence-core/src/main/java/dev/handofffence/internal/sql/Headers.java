@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The headers of a Work: an array of names and values in turns. */
+/** Job headers, stored as an array of alternating names and values. */
 public final class Headers {
 
   private Headers() {}

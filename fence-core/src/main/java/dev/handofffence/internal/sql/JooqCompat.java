@@ -4,10 +4,7 @@ import org.jooq.Condition;
 import org.jooq.Select;
 import org.jooq.impl.DSL;
 
-/**
- * Whether a query has rows, for every supported jOOQ: those methods of {@code DSL} take another
- * type since 3.20, and what was compiled with one does not link with the other.
- */
+/** Replaces {@code DSL} methods whose signatures changed incompatibly in jOOQ 3.20. */
 public final class JooqCompat {
 
   private JooqCompat() {}

@@ -13,43 +13,38 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGStatement;
 
 /**
- * Sends scripts, with their values, as one multi-statement prepared statement: the driver writes
- * Parse, Bind and Execute for each statement and a single Sync, so it is one network round trip.
- * Statements run in order, each with its own snapshot; the first failure skips the rest. On a
- * connection in autocommit mode the whole is one transaction, which commits at the end.
+ * Executes scripts as one multi-statement prepared statement. The driver sends Parse, Bind and
+ * Execute for each statement, followed by a single Sync, so this takes one network round trip.
+ *
+ * <p>Statements run in order, each with its own snapshot, and the first failure skips the rest. In
+ * autocommit mode they form one transaction.
  */
 public final class RoundTrip {
 
   /**
-   * The driver reckons with 250 bytes of answer for each statement and puts a Sync of its own after
-   * 64,000: on an autocommit connection that would end the transaction in the midst of the trip,
-   * and with it every lock and setting.
+   * The driver estimates 250 response bytes per statement and inserts a Sync after 64,000. In
+   * autocommit mode, that would commit early and release all locks and local settings.
    */
   public static final int MAX_STATEMENTS = 250;
 
   /**
-   * Trips over many scopes differ in length from one to the next, and the server would keep a plan
-   * for each statement of each length and each connection: beyond this they are planned anew, which
-   * costs many times what they do.
+   * Longer round trips are not prepared on the server, which would otherwise cache plans for every
+   * combination of length and connection.
    */
   public static final int MOST_SCRIPTS_PREPARED = 9;
 
-  /** The driver's own, in executions. */
-  private static final int USUAL_THRESHOLD = -1;
+  /** Leaves the driver's {@code prepareThreshold} unchanged. */
+  private static final int DEFAULT_THRESHOLD = -1;
 
   private static final int NEVER = 0;
 
-  /** Most trips are of one. */
   private final List<Part> parts = new ArrayList<>(1);
 
   private record Part(Script script, Binds binds) {}
 
-  /** Asks one question without values, and returns its rows. */
-  public static Rows query(Connection connection, Statement question) throws SQLException {
-    return new RoundTrip()
-        .add(Script.of(question), new Binds())
-        .send(connection, null)
-        .of(question);
+  /** Executes one query without parameters. */
+  public static Rows query(Connection connection, Statement query) throws SQLException {
+    return new RoundTrip().add(Script.of(query), new Binds()).send(connection, null).of(query);
   }
 
   public RoundTrip add(Script script, Binds values) {
@@ -58,11 +53,10 @@ public final class RoundTrip {
   }
 
   /**
-   * Sends everything and returns the decoder rows, one result per statement that has columns, in
-   * order.
+   * Executes all statements.
    *
-   * @param guard lets another thread cancel the statement; null when no other thread may
-   * @throws CancellationException when the guard was cancelled before; nothing was sent
+   * @param guard allows cancellation from another thread; may be null
+   * @throws CancellationException if the guard is already canceled, in which case nothing is sent
    */
   public Results send(Connection connection, @Nullable StatementGuard guard) throws SQLException {
     return send(SqlSession.of(connection), guard);
@@ -70,18 +64,18 @@ public final class RoundTrip {
 
   /** Sends through the session's jOOQ configuration, if it has one. */
   public Results send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
-    return send(session, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : USUAL_THRESHOLD);
+    return send(session, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : DEFAULT_THRESHOLD);
   }
 
   /**
-   * The same for a trip that is sent for every Work: the server keeps its plans from the first time
-   * on. From the driver's fifth, a pool of many connections would parse and plan for long.
+   * Executes all statements and prepares them on the server on first use. Intended for hot paths:
+   * the driver's default waits for the fifth execution on each connection.
    */
   public Results executePrepared(Connection connection) throws SQLException {
     return executePrepared(SqlSession.of(connection), null);
   }
 
-  /** The same with a guard, as in {@link #send}. */
+  /** Like {@link #executePrepared(Connection)}, with a session and a cancellation guard. */
   public Results executePrepared(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
     return send(session, guard, 1);
@@ -100,7 +94,7 @@ public final class RoundTrip {
   private void send(
       Connection connection, @Nullable StatementGuard guard, int threshold, List<Rows> results)
       throws SQLException {
-    requireOneTrip();
+    checkStatementCount();
     try (PreparedStatement statement = connection.prepareStatement(text())) {
       prepare(statement, threshold);
       enter(statement, guard);
@@ -121,7 +115,7 @@ public final class RoundTrip {
     if (jooq == null) {
       return false;
     }
-    requireOneTrip();
+    checkStatementCount();
     String sql = text();
     try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
       JooqExecution.Action before =
@@ -148,24 +142,21 @@ public final class RoundTrip {
   }
 
   private void prepare(PreparedStatement statement, int threshold) throws SQLException {
-    statement.setFetchSize(0); // a default fetch size in the URL would cost a trip per query
-    if (threshold != USUAL_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
+    statement.setFetchSize(0); // a default fetch size in the URL would add round trips
+    if (threshold != DEFAULT_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
       prepareFrom(threshold, statement.unwrap(PGStatement.class));
     }
     bindAll(statement);
   }
 
-  /**
-   * Zero on the connection stays: it is for a pooler that cannot follow a prepared statement to
-   * another session of the server.
-   */
+  /** Respects {@code prepareThreshold=0}, which some connection poolers require. */
   private static void prepareFrom(int execution, PGStatement statement) throws SQLException {
     if (statement.getPrepareThreshold() != NEVER) {
       statement.setPrepareThreshold(execution);
     }
   }
 
-  private void requireOneTrip() {
+  private void checkStatementCount() {
     int statements = 0;
     for (int i = 0; i < parts.size(); i++) {
       statements += parts.get(i).script.statements().size();
@@ -173,9 +164,8 @@ public final class RoundTrip {
     if (statements > MAX_STATEMENTS) {
       throw new IllegalStateException(
           statements
-              + " statements are too many for one round trip; "
-              + MAX_STATEMENTS
-              + " are not");
+              + " statements are too many for one round trip; the maximum is "
+              + MAX_STATEMENTS);
     }
   }
 
@@ -199,7 +189,7 @@ public final class RoundTrip {
   private static void enter(PreparedStatement statement, @Nullable StatementGuard guard)
       throws SQLException {
     if (guard != null && !guard.enter(statement.getConnection().unwrap(PGConnection.class))) {
-      throw new CancellationException("Cancelled before the statement was sent");
+      throw new CancellationException("Canceled before the statement was sent");
     }
   }
 
@@ -226,7 +216,7 @@ public final class RoundTrip {
 
   private static ResultSet requireRows(@Nullable ResultSet rows) {
     if (rows == null) {
-      throw new IllegalStateException("A query came back without rows");
+      throw new IllegalStateException("A query returned no result set");
     }
     return rows;
   }

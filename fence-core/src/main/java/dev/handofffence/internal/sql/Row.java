@@ -6,7 +6,7 @@ import org.jooq.TableField;
 import org.jooq.TableRecord;
 import org.jspecify.annotations.Nullable;
 
-/** One row of what a statement returned. Immutable. */
+/** An immutable result row. */
 public final class Row {
 
   private final RowDecoder columns;
@@ -20,10 +20,9 @@ public final class Row {
   }
 
   /**
-   * Returns the value of a column.
+   * Returns the value of a column, or null for SQL NULL.
    *
-   * @return null when the row has none: only the caller knows of which columns that may be
-   * @throws IllegalArgumentException when the statement has no such column
+   * @throws IllegalArgumentException if the statement has no such column
    */
   @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was made by the field's type
   public <T> T get(Field<T> field) {

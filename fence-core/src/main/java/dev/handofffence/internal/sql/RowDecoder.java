@@ -7,7 +7,7 @@ import java.util.List;
 import org.jooq.Field;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what the driver returns for one statement into rows of its columns. Immutable. */
+/** Decodes the result set of one statement. Immutable. */
 public final class RowDecoder {
 
   private static final @Nullable Object[] NO_VALUES = {};
@@ -38,7 +38,7 @@ public final class RowDecoder {
     @Nullable Object[] values = NO_VALUES;
     int size = 0;
     while (rows.next()) {
-      values = withRoom(values, (size + 1) * width());
+      values = ensureCapacity(values, (size + 1) * width());
       read(rows, values, size++ * width());
     }
     return new Rows(this, values, size);
@@ -51,11 +51,11 @@ public final class RowDecoder {
     }
   }
 
-  private @Nullable Object[] withRoom(@Nullable Object[] values, int needed) {
+  private @Nullable Object[] ensureCapacity(@Nullable Object[] values, int needed) {
     if (needed <= values.length) {
       return values;
     }
-    // Most statements return one row; those of batches, many.
+    // Most statements return one row, so start small and grow quickly.
     return Arrays.copyOf(values, Math.max(width(), 4 * values.length));
   }
 
@@ -66,9 +66,9 @@ public final class RowDecoder {
   }
 
   /**
-   * Returns the place of a column: of the very field, else of the field of that name.
+   * Finds a column by identity, then by name, then by qualified name.
    *
-   * @throws IllegalArgumentException when there is none, or several
+   * @throws IllegalArgumentException if the column is missing or ambiguous
    */
   public int indexOf(Field<?> field) {
     for (int i = 0; i < fields.length; i++) {

@@ -8,10 +8,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rows of a statement, in its order; unmodifiable. All values are in one array, and a {@link Row}
- * looks at its part.
- */
+/** The unmodifiable result of a query. Each {@link Row} is a view of one shared array. */
 public final class Rows extends AbstractList<Row> {
 
   private final RowDecoder columns;
@@ -34,7 +31,6 @@ public final class Rows extends AbstractList<Row> {
     return size;
   }
 
-  /** Turns every row into something else. */
   public <T> List<T> map(Function<? super Row, ? extends T> function) {
     List<T> mapped = new ArrayList<>(size);
     for (int i = 0; i < size; i++) {

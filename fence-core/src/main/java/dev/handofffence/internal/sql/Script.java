@@ -21,7 +21,7 @@ public final class Script {
     return new Script(List.of(statements));
   }
 
-  /** Returns a script with the statements of this one and then of another. */
+  /** Returns the concatenation of this script and another. */
   public Script then(Script next) {
     return new Script(Stream.concat(statements.stream(), next.statements.stream()).toList());
   }
@@ -34,7 +34,7 @@ public final class Script {
     return text;
   }
 
-  /** Names of the parameters of all statements, in the order of their question marks. */
+  /** Returns the parameter names of all statements, in placeholder order. */
   public List<String> parameters() {
     return parameters;
   }

@@ -10,7 +10,7 @@ import org.jooq.Field;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Functions of PostgreSQL's catalog, qualified: a caller's search_path may hide them. */
+/** Built-in functions, schema-qualified so that the caller's search_path cannot shadow them. */
 public final class SessionSettings {
 
   private SessionSettings() {}
@@ -19,19 +19,19 @@ public final class SessionSettings {
     return function("current_setting", SQLDataType.VARCHAR, inline(setting));
   }
 
-  /** A setting of ours; "never set" and '' are the same. */
+  /** Reads a custom setting. Returns an empty string if it is not set. */
   public static Field<String> ownSetting(String setting) {
     return coalesce(
         function("current_setting", SQLDataType.VARCHAR, inline(setting), inline(true)),
         inline(""));
   }
 
-  /** Sets until the end of the transaction, or of the savepoint when that is rolled back. */
+  /** Equivalent to {@code SET LOCAL}. */
   public static Field<String> setLocally(String setting, Field<String> value) {
     return set(setting, value, inline(true));
   }
 
-  /** Sets as {@link #setLocally} does, or for the session once the transaction commits. */
+  /** Equivalent to {@code SET LOCAL} if {@code locally} is true, and to {@code SET} otherwise. */
   public static Field<String> set(String setting, Field<String> value, Field<Boolean> locally) {
     return function("set_config", SQLDataType.VARCHAR, inline(setting), value, locally);
   }

@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
 
 /**
- * Turns the driver's failures into exceptions with fixed texts. SQLSTATE decides, never the
- * server's message, which stays in the cause.
+ * Translates driver exceptions by SQLSTATE. The server's message may contain application data, so
+ * it appears only in the cause.
  */
 public final class SqlFailure {
 
-  private static final String LOGINS =
+  private static final String GRANT_HINT =
       "log in as the role that was granted for this service, and run"
           + " db/roles/grant-roles.sql after every migration";
 
-  /** Meaning of an SQLSTATE for a store, and what to do: the one home of these texts. */
-  private static final Map<String, String> MEANINGS =
+  /** The explanation and remedy for each SQLSTATE. */
+  private static final Map<String, String> HINTS =
       Map.ofEntries(
           entry("25006", "the server or the transaction is read-only: connect to the primary"),
           entry("25P02", "the transaction has failed before: roll it back"),
@@ -33,7 +33,7 @@ public final class SqlFailure {
           entry("3F000", "the durable schema is missing: apply the Flyway migrations"),
           entry("40001", "roll back and run the whole transaction again"),
           entry("40P01", "a deadlock: roll back and run the whole transaction again"),
-          entry("42501", "the login lacks a privilege: " + LOGINS),
+          entry("42501", "the login lacks a privilege: " + GRANT_HINT),
           entry(
               "42P01", "the durable schema is missing or incomplete: apply the Flyway migrations"),
           entry("53300", "the server has no connection left"),
@@ -46,10 +46,10 @@ public final class SqlFailure {
   private SqlFailure() {}
 
   /**
-   * Returns the exception for a statement that failed: DUR103 when the connection is lost,
-   * otherwise one that carries the driver's.
+   * Translates a statement failure: DUR103 for a lost connection, otherwise a {@link
+   * DataAccessException}.
    *
-   * @param operation what failed, such as "Accepting Work"
+   * @param operation the subject of the message, such as "Enqueueing a job"
    */
   public static RuntimeException ofStatement(String operation, SQLException failure) {
     String state = String.valueOf(failure.getSQLState());
@@ -59,34 +59,31 @@ public final class SqlFailure {
     return ofAny(operation, failure);
   }
 
-  /** As {@link #ofStatement}, but a lost connection too keeps its SQLSTATE in the exception. */
+  /** Translates any failure, including a lost connection, to a {@link DataAccessException}. */
   public static DataAccessException ofAny(String operation, SQLException failure) {
     String state = String.valueOf(failure.getSQLState());
     return failed(
-        operation,
-        state,
-        MEANINGS.getOrDefault(state, "the cause has the server's message"),
-        failure);
+        operation, state, HINTS.getOrDefault(state, "the cause has the server's message"), failure);
   }
 
   /**
-   * Returns the exception for a login that lacks a privilege.
+   * Translates a privilege error of a role that is not a service role.
    *
-   * @param logins those that the store was set up for, with their services
+   * @param roles describes the service roles of the store
    */
   public static DataAccessException ofUnknownRole(
-      String operation, String logins, SQLException failure) {
+      String operation, String roles, SQLException failure) {
     return failed(
-        operation, "42501", "the login is none that the store was set up for: " + logins, failure);
+        operation, "42501", "the login is none that the store was set up for: " + roles, failure);
   }
 
   private static DataAccessException failed(
-      String operation, String state, String meaning, SQLException failure) {
+      String operation, String state, String hint, SQLException failure) {
     return new DataAccessException(
-        operation + " failed with SQLSTATE " + state + ", " + meaning + ".", failure);
+        operation + " failed with SQLSTATE " + state + ", " + hint + ".", failure);
   }
 
-  /** Returns the exception for a step of the owner's that another role tried: 42501. */
+  /** Translates a privilege error of an operation that requires the schema owner. */
   public static DataAccessException ofNonOwner(String operation, SQLException failure) {
     return failed(
         operation,
@@ -97,12 +94,11 @@ public final class SqlFailure {
   }
 
   /**
-   * Returns the exception for a script of ours that refused, with the script's own text and hint.
-   * They name what the caller named, and objects of our schema; any other error's text stays in the
-   * cause.
+   * Translates a failure of a bundled SQL script. Errors that the script raises itself contain no
+   * application data, so their message and hint are included.
    */
   public static RuntimeException ofScript(String operation, SQLException failure) {
-    return refusal(failure)
+    return scriptMessage(failure)
         .<RuntimeException>map(
             text ->
                 new DataAccessException(
@@ -116,8 +112,8 @@ public final class SqlFailure {
         .orElseGet(() -> ofStatement(operation, failure));
   }
 
-  /** An error is the script's when RAISE reported it in the anonymous block that was sent. */
-  private static Optional<String> refusal(SQLException failure) {
+  /** Returns the message if it comes from a RAISE in the script's DO block. */
+  private static Optional<String> scriptMessage(SQLException failure) {
     if (!(failure instanceof PSQLException server)) {
       return Optional.empty();
     }
@@ -131,23 +127,23 @@ public final class SqlFailure {
                     : error.getMessage() + ". " + error.getHint());
   }
 
-  /** Not a trigger of the application's, which would be further down. */
+  /** An application trigger would add a second line to the error context. */
   private static boolean isAnonymousBlock(@Nullable String where) {
     return where != null && where.contains("inline_code_block") && !where.contains("\n");
   }
 
-  /** Returns the exception for a data source that gave no connection. */
+  /** Translates a failure to obtain a connection. */
   public static FenceException ofConnecting(Exception failure) {
     return "42501".equals(sqlState(failure))
         ? unavailable("SQLSTATE 42501, the role has no CONNECT privilege on the database", failure)
         : unavailable(detail(failure), failure);
   }
 
-  private static FenceException unavailable(String observed, Exception failure) {
-    return new FenceException(Problem.STORE_UNAVAILABLE, observed, failure);
+  private static FenceException unavailable(String detail, Exception failure) {
+    return new FenceException(Problem.STORE_UNAVAILABLE, detail, failure);
   }
 
-  /** Returns what a failure of the store means, by its SQLSTATE: a fixed text. */
+  /** Explains a failure by its SQLSTATE, without quoting the server's message. */
   public static String detail(Throwable failure) {
     String state = sqlState(failure);
     if (state == null) {
@@ -158,7 +154,7 @@ public final class SqlFailure {
     return "SQLSTATE "
         + state
         + ", "
-        + MEANINGS.getOrDefault(state, "the connection failed or was lost");
+        + HINTS.getOrDefault(state, "the connection failed or was lost");
   }
 
   /** Pools wrap the driver's exception in their own. */

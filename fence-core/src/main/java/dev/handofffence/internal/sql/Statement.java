@@ -17,14 +17,12 @@ import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One typed statement, rendered once for PostgreSQL whatever the caller's jOOQ settings are. Every
- * bind is a named parameter; constants are inlined. Immutable.
+ * An immutable statement, rendered once and independently of the caller's jOOQ settings. Every bind
+ * value must be a named parameter, and constants must be inlined.
  */
 public final class Statement {
 
-  /**
-   * Marks parameters in the rendered text: cannot occur in SQL that jOOQ renders from our names.
-   */
+  /** The parameter prefix, which cannot occur elsewhere in the rendered SQL. */
   private static final String MARK = "\u0001";
 
   private static final Pattern MARKED = Pattern.compile(MARK + "(\\w+)");
@@ -47,12 +45,12 @@ public final class Statement {
     this.rows = rows;
   }
 
-  /** Renders a statement whose rows, if any, are not wanted. */
+  /** Renders a statement whose result is discarded. */
   public static Statement of(Query query) {
     return render(query, null);
   }
 
-  /** Renders a query whose rows are wanted. */
+  /** Renders a query whose rows are available from {@link Results}. */
   public static Statement ofRows(ResultQuery<? extends Record> query) {
     // Not Select.fields(): they belong to a derived table, in which equal column names of a join
     // are ambiguous.
@@ -61,7 +59,7 @@ public final class Statement {
     return render(query, new RowDecoder(columns));
   }
 
-  /** Keeps a text without parameters and rows, such as SAVEPOINT. */
+  /** Wraps plain SQL that has no parameters and no result. */
   public static Statement ofText(String text) {
     return new Statement(null, text, List.of(), null);
   }
@@ -86,12 +84,12 @@ public final class Statement {
     return text;
   }
 
-  /** Names of the parameters, in the order of their question marks. */
+  /** Returns the parameter names in placeholder order. */
   public List<String> parameters() {
     return parameters;
   }
 
-  /** Reads the rows; null when none are wanted. */
+  /** Returns the row decoder, or null if the result is discarded. */
   public @Nullable RowDecoder rows() {
     return rows;
   }

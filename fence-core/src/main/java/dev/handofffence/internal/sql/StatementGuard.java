@@ -11,127 +11,111 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * Lets another thread cancel what a connection is doing between {@link #enter} and {@link #exit}:
- * never a later statement of the connection, and never in vain.
+ * Lets another thread cancel the statements between {@link #enter} and {@link #exit}, without
+ * affecting later statements on the same connection.
  *
- * <p>The server ignores a cancel request that reaches it while it is idle, so the request is
- * repeated until the section has ended; and {@link #exit} waits while a request is being delivered,
- * so none can hit what follows. A section that has not ended five seconds after the cancellation
- * loses its connection: the server no longer answers. One thread executes; any other may cancel.
+ * <p>An idle server ignores cancel requests, so the request is repeated until the guarded section
+ * exits. If that takes more than five seconds, the connection is aborted. One thread executes; any
+ * thread may cancel.
  */
 public final class StatementGuard {
 
   /**
-   * How long a section may take to end by itself before it is made to, and how long until a request
-   * that did not end it is repeated; doubles. Not at once, because the first statement of a section
-   * sets the savepoint that undoes the rest: hit before that, the caller's transaction is lost.
-   * Long enough for a backend that a busy machine has put aside just then: 20 ms were not.
+   * The delay before the first cancel request; it doubles for each repetition. The section's first
+   * statement sets a savepoint, and canceling that statement would abort the caller's transaction.
+   * A delay of 20 ms proved too short on a busy server.
    */
-  private static final long FIRST_PAUSE_MILLIS = 100;
+  private static final long INITIAL_DELAY_MILLIS = 100;
 
-  private static final long LONGEST_PAUSE_MILLIS = 1_000;
-  private static final long PATIENCE_MILLIS = 5_000;
+  private static final long MAX_DELAY_MILLIS = 1_000;
+  private static final long ABORT_TIMEOUT_MILLIS = 5_000;
 
-  private final Executor courier;
-  private final long firstPauseMillis;
-  private final long patienceMillis;
+  private final Executor executor;
+  private final long initialDelayMillis;
+  private final long abortTimeoutMillis;
 
-  /** Held while a request is being delivered, which can take long. */
+  /** Held while a cancel request is in flight. */
   private final ReentrantLock delivery = new ReentrantLock();
 
   private @Nullable PGConnection current;
-  private boolean cancelled;
+  private boolean canceled;
   private boolean aborted;
 
-  /**
-   * Makes a guard.
-   *
-   * @param courier delivers cancel requests, not on the cancelling thread
-   */
-  public StatementGuard(Executor courier) {
-    this(courier, FIRST_PAUSE_MILLIS, PATIENCE_MILLIS);
+  /** Creates a guard that sends cancel requests on the given executor. */
+  public StatementGuard(Executor executor) {
+    this(executor, INITIAL_DELAY_MILLIS, ABORT_TIMEOUT_MILLIS);
   }
 
-  /**
-   * Makes a guard with other times.
-   *
-   * @param firstPauseMillis until the first request
-   * @param patienceMillis until the connection is closed
-   */
-  public StatementGuard(Executor courier, long firstPauseMillis, long patienceMillis) {
-    this.courier = courier;
-    this.firstPauseMillis = firstPauseMillis;
-    this.patienceMillis = patienceMillis;
+  public StatementGuard(Executor executor, long initialDelayMillis, long abortTimeoutMillis) {
+    this.executor = executor;
+    this.initialDelayMillis = initialDelayMillis;
+    this.abortTimeoutMillis = abortTimeoutMillis;
   }
 
-  /**
-   * On the executing thread, right before it executes; false when the guard was cancelled before,
-   * and nothing may be executed.
-   */
+  /** Enters the section. Returns false if already canceled; the caller must then not execute. */
   public synchronized boolean enter(PGConnection connection) {
-    if (cancelled) {
+    if (canceled) {
       return false;
     }
     current = connection;
     return true;
   }
 
-  /** On the executing thread, after it executed. Idempotent. */
+  /** Exits the section, waiting for any cancel request in flight. Idempotent. */
   public void exit() {
     if (end()) {
       delivery.lock();
       try {
-        // A request that was on its way has arrived: it cannot hit what follows.
+        // Acquiring the lock proves that no cancel request is in flight.
       } finally {
         delivery.unlock();
       }
     }
   }
 
-  /** Ends the section; false when its connection is gone, where no request can hit anything. */
+  /** Returns whether a cancel request could still reach the connection. */
   private synchronized boolean end() {
     current = null;
     notifyAll();
-    return cancelled && !aborted;
+    return canceled && !aborted;
   }
 
   /** Cancels the section in progress, if there is one, and every later one. Does not block. */
   public synchronized void cancel() {
-    if (cancelled) {
+    if (canceled) {
       return;
     }
-    cancelled = true;
+    canceled = true;
     PGConnection target = current;
     if (target != null) {
       try {
-        courier.execute(() -> deliver(target));
-        courier.execute(() -> abortIfSilent(target));
-      } catch (RuntimeException | Error e) { // no thread could be started: it would go on for ever
+        executor.execute(() -> deliver(target));
+        executor.execute(() -> abortAfterTimeout(target));
+      } catch (RuntimeException | Error e) { // no thread could be started to send the request
         abort(target);
       }
     }
   }
 
   private void deliver(PGConnection target) {
-    long pause = firstPauseMillis;
-    while (!endsWithin(pause, target)) {
+    long delay = initialDelayMillis;
+    while (!endsWithin(delay, target)) {
       delivery.lock();
       try {
         if (isCurrent(target)) {
           target.cancelQuery();
         }
       } catch (SQLException e) {
-        // The request could not be delivered; the section is still in progress, so it is worth
-        // another try.
+        // The next iteration retries.
       } finally {
         delivery.unlock();
       }
-      pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+      delay = Math.min(2 * delay, MAX_DELAY_MILLIS);
     }
   }
 
-  private void abortIfSilent(PGConnection target) {
-    if (!endsWithin(patienceMillis, target)) {
+  private void abortAfterTimeout(PGConnection target) {
+    if (!endsWithin(abortTimeoutMillis, target)) {
       abort(target);
     }
   }
@@ -141,7 +125,7 @@ public final class StatementGuard {
       try {
         ((Connection) target).abort(Runnable::run);
       } catch (SQLException e) {
-        // It is closed already, and so the section ends.
+        // Already closed.
       }
     }
   }
@@ -166,7 +150,7 @@ public final class StatementGuard {
       }
       return true;
     } catch (InterruptedException e) {
-      return true; // only a shutdown of the JVM interrupts a courier
+      return true; // only JVM shutdown interrupts this thread
     }
   }
 }

@@ -9,8 +9,8 @@ import org.jooq.impl.SQLDataType;
 import org.jooq.types.YearToSecond;
 
 /**
- * Sums with the database's clock. Times that travel do so as a number of seconds, which is exact to
- * the microsecond until the year 2255 and needs neither a zone nor an object.
+ * Date and time arithmetic in SQL. Hot paths transfer timestamps as seconds since 1970 in a double,
+ * which preserves microseconds until the year 2255.
  */
 public final class Times {
 
@@ -22,12 +22,12 @@ public final class Times {
 
   private Times() {}
 
-  /** Adds a length of time. */
-  public static Field<Instant> plus(Field<Instant> time, Field<Duration> length) {
-    return DSL.field("({0} + {1})", SQLDataType.INSTANT, time, length);
+  /** Adds an interval. */
+  public static Field<Instant> plus(Field<Instant> time, Field<Duration> interval) {
+    return DSL.field("({0} + {1})", SQLDataType.INSTANT, time, interval);
   }
 
-  /** Returns a time as seconds since 1970, or the seconds of a length of time. */
+  /** Converts a timestamp to seconds since 1970, or an interval to seconds. */
   public static Field<Double> seconds(Field<?> time) {
     return SessionSettings.function("date_part", SQLDataType.DOUBLE, DSL.inline("epoch"), time);
   }
@@ -41,7 +41,7 @@ public final class Times {
         DSL.field("({0} - {1})", until, from));
   }
 
-  /** Returns the time that {@link #seconds} returned as a number; minus infinity is before all. */
+  /** Converts seconds since 1970 to a timestamp. Accepts negative infinity. */
   public static Field<Instant> since1970(Field<Double> seconds) {
     return SessionSettings.function("to_timestamp", SQLDataType.INSTANT, seconds);
   }

@@ -12,7 +12,7 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out which store a database is, and which epoch may use it now. */
+/** Discovers the store id and active epoch of a database. */
 public final class ActiveStore {
 
   /** Undefined table and undefined schema. */
@@ -21,35 +21,33 @@ public final class ActiveStore {
   private ActiveStore() {}
 
   /**
-   * Reads store and epoch.
+   * Reads and validates the store identity.
    *
-   * @param storeId which store it must be; null for any
-   * @param epoch which epoch to use instead of the active one; null for that
-   * @throws FenceException DUR103 when there is no connection; DUR108, DUR115 and DUR4xx when the
+   * @param storeId the expected store id, or null to accept any
+   * @param epoch the expected epoch, or null to use the active one
+   * @throws FenceException DUR103 if no connection is available; DUR108, DUR115 or DUR4xx if the
    *     store cannot be used
    */
   public static StoreIdentity find(
       DataSource database, @Nullable UUID storeId, @Nullable UUID epoch) {
     StoreRecord row =
-        AutocommitConnection.withAnyIsolation(database, "Looking for the store", ActiveStore::read);
-    if (row == null) {
-      throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
-    }
+        AutocommitConnection.withAnyIsolation(
+            database, "Reading the store identity", ActiveStore::read);
     UUID active = epoch == null ? row.getActiveEpoch() : epoch;
-    StoreIdentity wanted = StoreIdentity.of(storeId == null ? row.getStoreId() : storeId, active);
-    StoreCheck.problem(row, wanted)
+    StoreIdentity expected = StoreIdentity.of(storeId == null ? row.getStoreId() : storeId, active);
+    StoreCheck.problem(row, expected)
         .ifPresent(
             problem -> {
               throw new FenceException(problem);
             });
-    return wanted;
+    return expected;
   }
 
   private static StoreRecord read(Connection connection) throws SQLException {
     try {
       StoreRecord row = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
       if (row == null) {
-        throw new FenceException(Problem.SCHEMA_INCONSISTENT, "the store's own row is absent");
+        throw new FenceException(Problem.SCHEMA_INCONSISTENT, "table durable.store is empty");
       }
       return row;
     } catch (SQLException e) {

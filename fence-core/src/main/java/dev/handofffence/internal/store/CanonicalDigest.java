@@ -7,19 +7,12 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * SHA-256 over values, each preceded by its length, so that no two lists of values give the same
- * bytes. Stored for good, so the encoding never changes.
- */
+/** SHA-256 over length-prefixed values. Digests are persisted, so the encoding must not change. */
 public final class CanonicalDigest {
 
   private final MessageDigest digest = sha256();
 
-  /**
-   * Begins.
-   *
-   * @param purpose keeps digests of different things apart
-   */
+  /** Starts a digest. The purpose provides domain separation. */
   public CanonicalDigest(String purpose) {
     text(purpose);
   }
@@ -42,7 +35,6 @@ public final class CanonicalDigest {
     return this;
   }
 
-  /** Returns the hash of all that was added. */
   public byte[] sum() {
     return digest.digest();
   }

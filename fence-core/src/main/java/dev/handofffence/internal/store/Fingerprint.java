@@ -1,14 +1,14 @@
 package dev.handofffence.internal.store;
 
 /**
- * Fingerprint of a request, without the policies of its contract: a repetition after a change of
- * policies is still a repetition. Stored for good, so the encoding never changes.
+ * Detects duplicate requests. Contract policies are excluded, so that a duplicate is still
+ * recognized after a policy change. Fingerprints are persisted, so the encoding must not change.
  */
 public final class Fingerprint {
 
   private Fingerprint() {}
 
-  /** Returns the fingerprint of a payload as it is stored, for a contract of this name. */
+  /** Returns the fingerprint of a contract name and an encoded payload. */
   public static byte[] of(String contract, byte[] payload) {
     return new CanonicalDigest("handoff-fence-request-1").text(contract).bytes(payload).sum();
   }

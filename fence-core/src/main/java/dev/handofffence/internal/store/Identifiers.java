@@ -3,10 +3,10 @@ package dev.handofffence.internal.store;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 
-/** The one alphabet and length of identifiers that applications choose (protocol section 1). */
+/** Validates identifiers chosen by the application (protocol section 1). */
 public final class Identifiers {
 
-  private static final int MOST_CHARACTERS = 200;
+  private static final int MAX_LENGTH = 200;
 
   private Identifiers() {}
 
@@ -23,7 +23,7 @@ public final class Identifiers {
   }
 
   private static boolean isWellFormed(String value) {
-    boolean isAllowed = !value.isEmpty() && value.length() <= MOST_CHARACTERS;
+    boolean isAllowed = !value.isEmpty() && value.length() <= MAX_LENGTH;
     for (int i = 0; isAllowed && i < value.length(); i++) {
       isAllowed = isAllowed(value.charAt(i));
     }
@@ -40,7 +40,7 @@ public final class Identifiers {
         || c == ':';
   }
 
-  /** Identifiers may name a customer, so they stay out of logs that print values by accident. */
+  /** Returns a placeholder for logs, because an identifier may identify a customer. */
   public static String masked(String kind, String value) {
     return kind + "[" + value.length() + " characters]";
   }

@@ -15,7 +15,6 @@ import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -25,24 +24,27 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Record;
+import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.SelectConditionStep;
 import org.jooq.impl.SQLDataType;
 
-/** Reads one Work with its payload, its result and the reason why it waits or has failed. */
+/** Reads a job with its payload, result and latest code. */
 public final class LookupSql {
 
-  /** Keeps the caller's scope setting while another one is in its place. */
+  /** Holds the caller's scope setting during the lookup. */
   private static final String CALLERS_SCOPES = "durable.callers_scopes";
 
-  /** The same for the setting that makes PostgreSQL use an index while a table is small. */
+  /** Holds the caller's {@code enable_seqscan} during the lookup. */
   private static final String CALLERS_SEQSCAN = "durable.callers_seqscan";
 
   private static final String SEQSCAN = "enable_seqscan";
 
-  private static final Field<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
-  private static final Field<String> KEY = param("key", SQLDataType.VARCHAR);
+  private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
   public static final Field<byte[]> RESULT =
       field(
@@ -63,6 +65,15 @@ public final class LookupSql {
                       .limit(inline(1))))
           .as("code");
 
+  private static final Statement FIND =
+      Statement.ofRows(
+          of(
+              WORK.SCOPE_KEY
+                  .eq(SCOPE_KEY)
+                  .and(WORK.WORK_ID.eq(idOf(KEY)))
+                  .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
+                  .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY))));
+
   private static final Script BY_KEY =
       Script.of(
           Statement.of(
@@ -71,18 +82,8 @@ public final class LookupSql {
                       CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
                   SessionSettings.setLocally(CALLERS_SEQSCAN, SessionSettings.setting(SEQSCAN)),
                   SessionSettings.setLocally(SEQSCAN, inline("off")),
-                  SessionSettings.setLocally(
-                      StoreSql.SCOPES,
-                      field(
-                          "{0} || {1} || {2}",
-                          SQLDataType.VARCHAR, inline("{"), SCOPE_KEY, inline("}"))))),
-          Statement.ofRows(
-              of(
-                  WORK.SCOPE_KEY
-                      .eq(SCOPE_KEY)
-                      .and(WORK.WORK_ID.eq(idOf(KEY)))
-                      .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
-                      .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)))),
+                  StoreSql.setScope(SCOPE_KEY))),
+          FIND,
           Statement.of(
               select(
                   SessionSettings.setLocally(
@@ -93,9 +94,9 @@ public final class LookupSql {
   private LookupSql() {}
 
   /**
-   * Finds the id by the key. While a tenant has few Works, all indexes that begin with the scope
-   * cost the same, and a plan that is kept would later read all Work of the tenant: only the right
-   * one gives this order. With key and id each index of the other tables leads to one row.
+   * Finds the job id by key. While a scope is small, all indexes that start with the scope cost the
+   * same, and a cached plan could later scan the whole scope. BETWEEN with ORDER BY forces the key
+   * index, because only that index provides the order.
    */
   private static Field<UUID> idOf(Field<String> key) {
     return field(
@@ -103,13 +104,13 @@ public final class LookupSql {
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
             .and(WORK.IDEMPOTENCY_KEY.between(key, key))
-            .and(WORK.CONTRACT_NAME.eq(param("contract", SQLDataType.VARCHAR)))
+            .and(WORK.CONTRACT_NAME.eq(CONTRACT_NAME))
             .orderBy(WORK.IDEMPOTENCY_KEY)
             .limit(inline(1)));
   }
 
-  /** Selects Works; the transaction must have named their scope. */
-  public static Select<Record> of(Condition which) {
+  /** Selects jobs. Their scope must be visible to the transaction. */
+  public static Select<Record> of(Condition filter) {
     return select(
             WORK_STATE.WORK_ID,
             SCOPE.SCOPE_ID,
@@ -128,18 +129,17 @@ public final class LookupSql {
         .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
         .join(SCOPE)
         .on(SCOPE.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-        .where(which);
+        .where(filter);
   }
 
-  /** Finds the Work with a key; leaves the transaction's settings as they were. */
+  /** Finds a job by key and restores the transaction's settings. */
   public static Optional<Row> find(
       Connection connection, long scopeKey, String key, String contract) throws SQLException {
-    Binds binds = new Binds().set("scope_key", scopeKey).set("key", key).set("contract", contract);
-    Rows found = new RoundTrip().add(BY_KEY, binds).send(connection, null).get(0);
-    return found.stream().findAny();
+    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(KEY, key).set(CONTRACT_NAME, contract);
+    return new RoundTrip().add(BY_KEY, binds).send(connection, null).of(FIND).optional();
   }
 
-  private static <T> SelectConditionStep<org.jooq.Record1<T>> ofPermits(Field<T> column) {
+  private static <T> SelectConditionStep<Record1<T>> ofPermits(Field<T> column) {
     return select(column)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))

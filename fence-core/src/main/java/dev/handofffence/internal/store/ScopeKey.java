@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Key of a scope: the first eight bytes of the SHA-256 of its name, as {@code durable.scope_key}
- * computes it. It is also the key of the scope's advisory lock.
+ * Computes the first eight bytes of the SHA-256 of a scope id, like {@code durable.scope_key}. The
+ * value is also the key of the scope's advisory lock.
  */
 public final class ScopeKey {
 

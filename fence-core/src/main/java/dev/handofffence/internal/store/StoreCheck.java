@@ -6,15 +6,15 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Judges the store row in the order of protocol section 7, numbers 2 to 4. */
+/** Validates the store row: first the schema version, then the store id, then the epoch. */
 public final class StoreCheck {
 
-  /** The schema version that this library was written for: it needs at least this one. */
+  /** The minimum schema version that this library requires. */
   public static final int SCHEMA_VERSION = 1;
 
   private StoreCheck() {}
 
-  /** Returns the first problem of a store for this identity; empty when it may be used. */
+  /** Returns the first failed check, or empty if the store is usable. */
   public static Optional<Problem> problem(@Nullable StoreRecord store, StoreIdentity expected) {
     if (store == null) {
       return Optional.of(Problem.SCHEMA_INCONSISTENT);
@@ -24,11 +24,7 @@ public final class StoreCheck {
         .or(() -> when(!expected.epoch().equals(store.getActiveEpoch()), Problem.EPOCH_MISMATCH));
   }
 
-  /**
-   * Returns when the store may be used.
-   *
-   * @throws UnusableStoreException with the first problem
-   */
+  /** Throws {@link UnusableStoreException} for the first failed check. */
   public static void require(@Nullable StoreRecord store, StoreIdentity expected) {
     problem(store, expected)
         .ifPresent(
@@ -37,7 +33,7 @@ public final class StoreCheck {
             });
   }
 
-  /** Returns the first problem of the schema alone. */
+  /** Checks only the schema version. */
   public static Optional<Problem> schemaProblem(StoreRecord store) {
     return when(store.getSchemaVersion() < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
         .or(() -> when(store.getMinWriterVersion() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))

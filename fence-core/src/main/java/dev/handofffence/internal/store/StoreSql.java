@@ -24,39 +24,38 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beginning of every transaction of the library: the lock of the epoch, then the store's row in
- * a later statement, and the scopes that row-level security shows.
+ * Building blocks for the start of a transaction: lock the epoch, read the store row in a later
+ * statement, and set the scopes for row-level security.
  */
 public final class StoreSql {
 
-  /** As {@code durable.epoch_lock_key()} returns it. */
+  /** Must equal {@code durable.epoch_lock_key()}. */
   public static final long EPOCH_LOCK_KEY = 7521414230330205697L;
 
-  /** Names the scopes that a transaction sees, as the text of an array of keys. */
+  /** The setting that holds the visible scope keys as an array literal. */
   public static final String SCOPES = "durable.scopes";
 
-  /** Locks the epoch, shared; the store may be read in the next statement. */
+  /** Acquires the shared epoch lock. Read the store row in a later statement. */
   public static final Field<?> EPOCH_LOCK = SessionSettings.lockShared(inline(EPOCH_LOCK_KEY));
 
   private static final String IDLE_TIMEOUT = "idle_in_transaction_session_timeout";
 
   /**
-   * Ends the session of a worker that stands still for a minute while it holds the locks of a
-   * notice: no other worker could go on with its Work. Until the end of the transaction, and only
-   * where the host has set no limit of its own.
+   * Sets a one-minute idle timeout for this transaction, unless one is already configured.
+   * Otherwise a stalled worker could hold the locks of a completion event indefinitely.
    */
   public static final Field<String> LIMIT_IDLE_TIME =
       when(
           SessionSettings.setting(IDLE_TIMEOUT).eq(inline("0")),
           SessionSettings.setLocally(IDLE_TIMEOUT, inline("60000")));
 
-  /** Microseconds that an exclusive lock may be waited for. */
+  /** The timeout of {@link #lockExclusively}, in microseconds. */
   public static final Param<Long> LOCK_TIMEOUT = param("lock_timeout_micros", SQLDataType.BIGINT);
 
   private static final Param<UUID> STORE_ID = param("store_id", SQLDataType.UUID);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
 
-  /** Holds when {@link StoreCheck#problem} finds nothing. */
+  /** The SQL equivalent of passing {@link StoreCheck}. */
   public static final Condition IS_OURS =
       STORE
           .STORE_ID
@@ -82,21 +81,21 @@ public final class StoreSql {
   private StoreSql() {}
 
   /**
-   * Returns the number of the active epoch, which rows carry: null when the store or its epoch is
-   * not the runtime's, so that nothing is found or written then.
+   * Returns the active epoch number. It is null if the store or epoch does not match, so that a
+   * comparison with it selects no rows.
    */
   public static Field<Integer> epochNo() {
     return field(select(STORE.EPOCH_NO).from(STORE).where(IS_OURS));
   }
 
-  /** Binds what {@link #IS_OURS} and {@link #epochNo} need. */
+  /** Binds the parameters of {@link #IS_OURS} and {@link #epochNo}. */
   public static Binds bind(Binds binds, StoreIdentity store) {
     return binds.set(STORE_ID, store.storeId()).set(EPOCH, store.epoch());
   }
 
   /**
-   * Locks the epoch or a scope, in slices, so that others go on meanwhile, for as long as {@link
-   * #LOCK_TIMEOUT} says; what the lock guards is read by a later statement.
+   * Locks the epoch or a scope exclusively. It retries short waits until {@link #LOCK_TIMEOUT}, so
+   * that other sessions do not queue behind it. Read the guarded state in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
     return Statement.of(
@@ -108,14 +107,14 @@ public final class StoreSql {
                 Times.ofMicros(LOCK_TIMEOUT))));
   }
 
-  /** Returns the store of the rows of {@link #READ}; null when there is none. */
+  /** Converts the result of {@link #READ}. Returns null if the row is missing. */
   public static @Nullable StoreRecord store(Rows rows) {
     return rows.isEmpty() ? null : rows.get(0).into(new StoreRecord());
   }
 
   /**
-   * Returns settings of the transaction that make plans by key, row by row: statistics of a queue
-   * are always of another time, and plans are kept.
+   * Returns local settings that force nested loops over index lookups. Plans are cached, and the
+   * statistics of a queue table are usually stale.
    */
   public static List<Field<String>> plansByKeys() {
     return List.of(
@@ -129,7 +128,7 @@ public final class StoreSql {
         set("jit", "off"));
   }
 
-  /** Returns a setting of the transaction that says whether its commit waits for the flush. */
+  /** Sets {@code synchronous_commit} for this transaction. */
   public static Field<String> flushesCommit(boolean value) {
     return set("synchronous_commit", value ? "on" : "off");
   }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A Work as it was read, with payload and result. */
+/** A snapshot of a job, with its decoded payload and result. */
 public record StoredWork<P, R>(
     UUID id,
     String scope,
@@ -21,7 +21,7 @@ public record StoredWork<P, R>(
     Map<String, String> headers)
     implements Work<P, R> {
 
-  /** Returns a text without keys, payload and result: they may name a customer. */
+  /** Omits application data, which may identify a customer. */
   @Override
   public String toString() {
     return "Work[id=" + id + ", state=" + state + "]";

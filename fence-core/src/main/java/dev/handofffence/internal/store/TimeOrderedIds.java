@@ -6,11 +6,10 @@ import java.time.InstantSource;
 import java.util.UUID;
 
 /**
- * Makes version 7 uuids (RFC 9562): milliseconds, then 74 random bits.
+ * Generates version 7 UUIDs (RFC 9562): a millisecond timestamp and 74 random bits.
  *
- * <p>New rows land at the end of their indexes instead of all over them, and retention passes over
- * those that are too young. The store's clock decides what is old enough to be removed: a clock of
- * this machine that is ahead only delays it.
+ * <p>Time ordering keeps index inserts local and lets retention skip recent jobs. The database
+ * clock decides what has expired, so a fast local clock only delays removal.
  */
 public final class TimeOrderedIds {
 

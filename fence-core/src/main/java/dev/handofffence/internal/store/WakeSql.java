@@ -15,22 +15,21 @@ import org.jooq.impl.SQLDataType;
 import org.postgresql.PGConnection;
 
 /**
- * Notifications that there may be Work: without a payload, and a hint only.
+ * Wakes workers with LISTEN/NOTIFY. A notification is only a hint and has no payload.
  *
- * <p>PostgreSQL commits transactions that notify one after the other, so a transaction notifies
- * only while a worker says that it is idle.
+ * <p>PostgreSQL serializes the commits of notifying transactions, so notifications are sent only
+ * while a worker is idle.
  */
 public final class WakeSql {
 
   private static final String CHANNEL = "durable_work";
 
-  /** Makes the session hear notifications. */
   public static final Statement LISTEN = Statement.ofText("LISTEN " + CHANNEL);
 
-  /** Ends that, before a pool gets the session back. */
+  /** Must run before the connection is returned to a pool. */
   public static final Statement UNLISTEN = Statement.ofText("UNLISTEN " + CHANNEL);
 
-  /** The last statement of each trip that makes Work due: workers hear it when it commits. */
+  /** Ends each round trip that makes a job due. The notification is delivered on commit. */
   public static final Statement NOTIFY_IF_IDLE =
       Statement.of(
           select(
@@ -47,16 +46,12 @@ public final class WakeSql {
 
   private WakeSql() {}
 
-  /**
-   * Waits for notifications on a connection that listens and that no other thread uses.
-   *
-   * @return the number of notifications that have come
-   */
-  public static int await(Connection listening, Duration most) throws SQLException {
+  /** Waits for notifications on a dedicated connection, and returns how many arrived. */
+  public static int await(Connection listening, Duration timeout) throws SQLException {
     var notifications =
         listening
             .unwrap(PGConnection.class)
-            .getNotifications(Math.toIntExact(Math.max(1, most.toMillis())));
+            .getNotifications(Math.toIntExact(Math.max(1, timeout.toMillis())));
     return notifications == null ? 0 : notifications.length;
   }
 }

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Turns rows and bytes into what the application's contract promises. */
+/** Decodes stored jobs with the codecs of their contract. */
 public final class WorkReader {
 
   private WorkReader() {}
@@ -47,9 +47,9 @@ public final class WorkReader {
   }
 
   /**
-   * Decodes a payload that was accepted with some version of the contract.
+   * Decodes a payload that was enqueued with the given contract version.
    *
-   * @throws FenceException DUR109 when this version of the contract cannot read it
+   * @throws FenceException DUR109 if the contract cannot decode it
    */
   public static <P> P payload(
       WorkContract<P, ?> contract, String version, String format, byte[] payload) {
@@ -60,7 +60,7 @@ public final class WorkReader {
     return decoded(codec, payload);
   }
 
-  /** Returns what reads payloads of a version; empty when the contract has no such version. */
+  /** Returns the payload codec for a version, or empty if the version is not supported. */
   public static <P> Optional<PayloadCodec<P>> codec(WorkContract<P, ?> contract, String version) {
     try {
       return contract.payloadCodec(Integer.parseInt(version));
@@ -87,7 +87,7 @@ public final class WorkReader {
     }
   }
 
-  private static FenceException unreadable(String observed, @Nullable Throwable cause) {
-    return new FenceException(Problem.CONTRACT_UNAVAILABLE, observed, cause);
+  private static FenceException unreadable(String detail, @Nullable Throwable cause) {
+    return new FenceException(Problem.CONTRACT_UNAVAILABLE, detail, cause);
   }
 }

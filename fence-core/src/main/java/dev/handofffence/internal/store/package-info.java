@@ -1,4 +1,4 @@
-/** Conditions that a store has to meet before the library does anything in it. */
+/** Store identity and validation, identifiers, job lookup and worker notifications. */
 @NullMarked
 package dev.handofffence.internal.store;
 

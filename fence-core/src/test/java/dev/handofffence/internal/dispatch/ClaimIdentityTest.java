@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Every part of a claim counts, for every write of its holder (protocol section 4). */
+/** Every write must match all components of the claim (protocol section 4). */
 class ClaimIdentityTest {
 
   private static Store store;
@@ -30,14 +30,14 @@ class ClaimIdentityTest {
     store.close();
   }
 
-  /** Changes that make the row that of another claim, and back. */
+  /** Updates that make the row belong to another claim, each with its inverse. */
   @ParameterizedTest
   @CsvSource({
     "lease_generation = lease_generation + 1, lease_generation = lease_generation - 1",
     "lease_owner = gen_random_uuid(), lease_owner = '%s'",
     "epoch_no = epoch_no + 1, epoch_no = epoch_no - 1",
   })
-  void nothingIsWritten_whenOnePartDiffers(String change, String back) throws SQLException {
+  void mismatchedClaim_writesNothing(String change, String back) throws SQLException {
     UUID work =
         store.write(Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker worker = new SteppedWorker(store)) {
@@ -86,7 +86,7 @@ class ClaimIdentityTest {
   }
 
   @Test
-  void permit_isThatOfTheClaim() throws SQLException {
+  void permit_matchesClaim() throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);

@@ -17,41 +17,41 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Many workers take from the same lanes at the same time. */
+/** Workers claim from the same partitions concurrently. */
 class ClaimRaceTest {
 
   private static final int WORKERS = 8;
-  private static final int WORKS = 240;
+  private static final int JOBS = 240;
 
   @Test
-  void everyWork_hasExactlyOneWinner_andUsesItsLeaseGenerationOnce() throws Exception {
+  void everyJob_isClaimedExactlyOnce() throws Exception {
     try (Store store = new Store()) {
       WorkContract<String, String> definition = Store.definition(ProviderSafety.IDEMPOTENT);
-      WorkRows.of(store.database, definition).inScopes("'tenant-' || n % 3").write(WORKS);
+      WorkRows.of(store.database, definition).inScopes("'tenant-' || n % 3").write(JOBS);
 
       List<Claim> claims = race(store, Partitions.of(store.database));
 
-      assertThat(claims).hasSize(WORKS);
+      assertThat(claims).hasSize(JOBS);
       assertThat(claims).extracting(Claim::workId).doesNotHaveDuplicates();
       assertThat(claims).extracting(Claim::leaseGeneration).containsOnly(1);
       assertThat(claims).extracting(Claim::attempt).containsOnly(1);
       assertThat(store.database.queryValue("SELECT count(*) FROM durable.permit"))
-          .isEqualTo(String.valueOf(WORKS));
+          .isEqualTo(String.valueOf(JOBS));
     }
   }
 
-  private static List<Claim> race(Store store, List<PartitionCursor> lanes) throws Exception {
+  private static List<Claim> race(Store store, List<PartitionCursor> partitions) throws Exception {
     CyclicBarrier start = new CyclicBarrier(WORKERS);
     ExecutorService threads = Executors.newFixedThreadPool(WORKERS);
     try {
-      Callable<List<Claim>> taking =
+      Callable<List<Claim>> claiming =
           () -> {
             start.await();
-            return takeAll(store, lanes);
+            return claimAll(store, partitions);
           };
       List<Claim> claims = new ArrayList<>();
       for (Future<List<Claim>> worker :
-          threads.invokeAll(IntStream.range(0, WORKERS).mapToObj(n -> taking).toList())) {
+          threads.invokeAll(IntStream.range(0, WORKERS).mapToObj(n -> claiming).toList())) {
         claims.addAll(worker.get());
       }
       return claims;
@@ -60,15 +60,16 @@ class ClaimRaceTest {
     }
   }
 
-  /** Until nothing is ready any more: an empty answer may only mean that others were faster. */
-  private static List<Claim> takeAll(Store store, List<PartitionCursor> lanes) throws SQLException {
+  /** Claims until no job is ready. An empty result may only mean that the rows were locked. */
+  private static List<Claim> claimAll(Store store, List<PartitionCursor> partitions)
+      throws SQLException {
     List<Claim> claims = new ArrayList<>();
     try (SteppedWorker worker = new SteppedWorker(store)) {
       while (!store
           .database
           .queryValue("SELECT count(*) FROM durable.dispatch WHERE state = 'ready'")
           .equals("0")) {
-        worker.claim(lanes, 7, 3).stream().map(ClaimedWork::claim).forEach(claims::add);
+        worker.claim(partitions, 7, 3).stream().map(ClaimedWork::claim).forEach(claims::add);
       }
     }
     return claims;

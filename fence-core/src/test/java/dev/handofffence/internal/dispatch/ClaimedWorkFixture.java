@@ -4,20 +4,21 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 
-/** Makes what a take would return, for tests without a database. */
+/** Creates claimed jobs for tests without a database. */
 public final class ClaimedWorkFixture {
 
   private ClaimedWorkFixture() {}
 
-  /** Returns a Work of a lane with a lease of 30 seconds. */
-  public static ClaimedWork of(Partition lane, long dueAt) {
-    return of(lane, dueAt, Duration.ofSeconds(30));
+  /** Returns a job with a 30-second lease. */
+  public static ClaimedWork of(Partition partition, long dueAt) {
+    return of(partition, dueAt, Duration.ofSeconds(30));
   }
 
-  public static ClaimedWork of(Partition lane, long dueAt, Duration lease) {
+  public static ClaimedWork of(Partition partition, long dueAt, Duration lease) {
     String scope = "tenant-a";
-    Claim claim = new Claim(scope, lane.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
+    Claim claim =
+        new Claim(scope, partition.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
     return new ClaimedWork(
-        claim, lane, dueAt, 0, lease.toNanos(), new byte[0], new byte[32], "key", Map.of());
+        claim, partition, dueAt, 0, lease.toNanos(), new byte[0], new byte[32], "key", Map.of());
   }
 }

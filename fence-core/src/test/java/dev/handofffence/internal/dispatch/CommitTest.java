@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.PGConnection;
 
-/** What a step locks, judges and flushes, seen from a second transaction (protocol section 3). */
+/** Locking and durability, observed from a second transaction (protocol section 3). */
 class CommitTest {
 
   private Store store;
@@ -48,7 +48,7 @@ class CommitTest {
   }
 
   @Test
-  void take_passesOverALockedRow() throws SQLException {
+  void claim_skipsLockedRow() throws SQLException {
     var definition = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID locked = store.write(definition);
     UUID free = store.write(definition);
@@ -56,16 +56,16 @@ class CommitTest {
     try (CallerSession other = CallerSession.open(store.database)) {
       lockDispatch(other, locked);
       assertThat(worker.takeBeside(free))
-          .extracting(taken -> taken.claim().workId())
+          .extracting(claimed -> claimed.claim().workId())
           .containsExactly(free);
     }
     assertThat(worker.claim(locked)).isNotNull();
   }
 
-  /** A row that changed while the report waited has a new place, where it must be found. */
+  /** The renewal changes the row's ctid while the outcome waits. */
   @ParameterizedTest
   @CsvSource({"SUCCEEDED, SUCCEEDED, succeeded", "NO_EFFECT, FAILED, failed"})
-  void reportThatWaitedForARenewal_isNotLost(Exit exit, NextState next, String state)
+  void outcomeBlockedByRenewal_isRecorded(Exit exit, NextState next, String state)
       throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
@@ -78,25 +78,25 @@ class CommitTest {
               + work
               + "'");
       assertThat(worker.finish(claim, exit)).isNull();
-      var report = worker.endAloneInBackground(claim, exit);
+      var outcome = worker.endAloneInBackground(claim, exit);
       worker.awaitBlockedBy(renewal);
       renewal.commit();
 
-      assertThat(report.result()).isEqualTo(next);
+      assertThat(outcome.result()).isEqualTo(next);
     }
     assertThat(store.state(work)).isEqualTo(state);
   }
 
-  /** A session with the row that wants the Work could meet a handoff that has the Work. */
+  /** Locking the dispatch row first could deadlock with a handoff. */
   @Test
-  void reportThatWaitsForTheWork_hasNotLockedItsRow() throws Exception {
+  void outcomeBlockedOnWorkRow_hasNotLockedDispatchRow() throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       HandoffLocks.nameTheScope(other);
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR UPDATE");
-      var report = worker.endAloneInBackground(claim, Exit.RETRY);
+      var outcome = worker.endAloneInBackground(claim, Exit.RETRY);
       worker.awaitBlockedBy(other);
 
       assertThat(
@@ -104,21 +104,21 @@ class CommitTest {
                   .mayLock("durable.dispatch", "work_id = '" + work + "'", "FOR UPDATE"))
           .isTrue();
       other.commit();
-      assertThat(report.result()).isEqualTo(NextState.READY);
+      assertThat(outcome.result()).isEqualTo(NextState.READY);
     }
   }
 
-  /** What it reads of the store is what was committed when it got the lock. */
+  /** The store row must be read after the epoch lock is acquired. */
   @Test
-  void takeThatWaitedForARotation_takesNothing() throws Exception {
+  void claimBlockedByRotation_claimsNothing() throws Exception {
     UUID work = write();
-    var lanes = Partitions.of(store.database);
+    var partitions = Partitions.of(store.database);
 
     try (CallerSession rotation = CallerSession.open(store.database.superuser())) {
       rotation.execute(
           "SELECT pg_advisory_xact_lock(durable.epoch_lock_key());"
               + "UPDATE durable.store SET active_epoch = gen_random_uuid(), epoch_no = epoch_no + 1");
-      var take = Background.start(() -> worker.claim(lanes, 8, 8));
+      var take = Background.start(() -> worker.claim(partitions, 8, 8));
       worker.awaitBlockedBy(rotation);
       rotation.commit();
 
@@ -127,9 +127,9 @@ class CommitTest {
     assertThat(store.permits(work)).isEqualTo("null");
   }
 
-  /** The statement that waits for the row does not see its permit, which stayed open for ever. */
+  /** The new permit is not in the snapshot of the blocked statement. */
   @Test
-  void disablingThatWaitedForATake_settlesItsPermit() throws Exception {
+  void scopeDisableBlockedByClaim_settlesItsPermit() throws Exception {
     UUID work = write();
     worker.connection.setAutoCommit(false);
     worker.claim(work);
@@ -144,33 +144,33 @@ class CommitTest {
     assertThat(store.permits(work)).isEqualTo("unresolved");
   }
 
-  /** The claim was current when the report was sent, and is not when it has its lock. */
+  /** The claim becomes stale while the outcome waits for the lock. */
   @Test
-  void reportThatWaited_isJudgedOnTheRowThatItHasLocked() throws Exception {
+  void blockedOutcome_isEvaluatedAgainstLockedRow() throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
 
-    try (CallerSession thief = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(thief);
-      thief.execute(
+    try (CallerSession successor = CallerSession.open(store.database)) {
+      HandoffLocks.nameTheScope(successor);
+      successor.execute(
           "UPDATE durable.dispatch SET lease_generation = 2, lease_owner = gen_random_uuid()"
               + " WHERE work_id = '"
               + work
               + "'");
-      var report = worker.endAloneInBackground(claim, Exit.NO_EFFECT);
-      worker.awaitBlockedBy(thief);
-      thief.commit();
+      var outcome = worker.endAloneInBackground(claim, Exit.NO_EFFECT);
+      worker.awaitBlockedBy(successor);
+      successor.commit();
 
-      assertThat(report.result()).isEqualTo(NextState.LATE);
+      assertThat(outcome.result()).isEqualTo(NextState.LATE);
     }
     assertThat(store.dispatch(work, "lease_generation")).isEqualTo("2");
     store.change("permit", work, "state = 'no_effect'");
     store.change("dispatch", work, "state = 'ready', lease_owner = NULL");
   }
 
-  /** While it waited, the deadline passed: then it is no ordinary success any more. */
+  /** The deadline passes while the outcome waits for the lock. */
   @Test
-  void successThatWaited_isJudgedByTheTimeAfterTheWait() throws Exception {
+  void blockedSuccess_usesTimeAfterLock() throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
 
@@ -180,18 +180,18 @@ class CommitTest {
           "UPDATE durable.dispatch SET deadline_at = clock_timestamp() WHERE work_id = '"
               + work
               + "'");
-      var report = worker.endAloneInBackground(claim, Exit.SUCCEEDED);
+      var outcome = worker.endAloneInBackground(claim, Exit.SUCCEEDED);
       worker.awaitBlockedBy(handoff);
       handoff.commit();
 
-      assertThat(report.result()).isEqualTo(NextState.SUSPENDED);
+      assertThat(outcome.result()).isEqualTo(NextState.SUSPENDED);
     }
     assertThat(store.permits(work)).isEqualTo("unresolved");
     assertThat(store.history(work)).contains("unresolved:succeeded_after_deadline");
   }
 
   @Test
-  void waitingRotation_stallsNobodysRenewals() throws Exception {
+  void waitingRotation_doesNotBlockRenewals() throws Exception {
     Claim claim = worker.claim(write());
 
     assertRenewalsPassDuring(
@@ -205,7 +205,7 @@ class CommitTest {
   }
 
   @Test
-  void waitingMigration_stallsNobodysRenewals(@TempDir Path scripts) throws Exception {
+  void waitingMigration_doesNotBlockRenewals(@TempDir Path scripts) throws Exception {
     Claim claim = worker.claim(write());
     Files.writeString(
         scripts.resolve("V9999__one_more.sql"),
@@ -226,10 +226,7 @@ class CommitTest {
         .isEqualTo("durable.one_more");
   }
 
-  /**
-   * Checks a change that has to wait for an open handoff. It waits in slices, so that renewals do
-   * not queue up behind it: the handoff stays open until they are through.
-   */
+  /** Asserts that renewals complete while a change waits for an open handoff. */
   private void assertRenewalsPassDuring(Callable<?> change, Claim claim) throws Exception {
     UUID work = write();
     worker.claim(work);
@@ -252,9 +249,9 @@ class CommitTest {
     }
   }
 
-  /** Whatever the role's default is: a crash must not take back what a caller was told. */
+  /** Acknowledged changes must survive a crash, regardless of the role's synchronous_commit. */
   @Test
-  void whatSomebodyIsTold_isFlushed_andRenewalsNeedNotBe() throws SQLException {
+  void commits_areSynchronousExceptForRenewals() throws SQLException {
     store.database.execute(
         """
         ALTER DATABASE %s SET synchronous_commit = off;
@@ -286,7 +283,7 @@ class CommitTest {
       store.change(
           "dispatch", work, "lease_expires_at = clock_timestamp() + interval '20 minutes'");
       fresh.renew(claim);
-      fresh.finish(List.of(SteppedWorker.report(claim, Exit.SUCCEEDED)));
+      fresh.finish(List.of(SteppedWorker.outcome(claim, Exit.SUCCEEDED)));
     }
     assertDone(store.operator().cancel(about(Store.SCOPE, store.enqueue(definition())), TICKET));
     store.rotateEpoch();

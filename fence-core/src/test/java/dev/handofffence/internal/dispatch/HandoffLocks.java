@@ -5,7 +5,7 @@ import dev.handofffence.fixture.Store;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** Locks the rows of a Work of {@link Store#SCOPE} as a handoff does, in another transaction. */
+/** Acquires the row locks of a handoff for a job in {@link Store#SCOPE}. */
 final class HandoffLocks {
 
   private HandoffLocks() {}
@@ -19,7 +19,7 @@ final class HandoffLocks {
     handoff.execute("SELECT 1 FROM durable.permit" + key + "FOR NO KEY UPDATE");
   }
 
-  /** Row-level security shows nothing else. */
+  /** Makes the scope visible to row-level security. */
   static void nameTheScope(CallerSession session) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '{' || durable.scope_key('%s') || '}', true)"

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Reports that are sent again, come late, or meet a lock (protocol section 4). */
+/** Duplicate, late and blocked outcomes (protocol section 4). */
 class LateOutcomeTest {
 
   private static Store store;
@@ -56,7 +56,7 @@ class LateOutcomeTest {
     "PROVIDER_KEYED, UNAVAILABLE, READY",
     "MANUAL_RESOLUTION, UNKNOWN, SUSPENDED",
   })
-  void repeatedReport_getsTheFirstAnswerAndChangesNothing(
+  void duplicateOutcome_returnsOriginalStateAndChangesNothing(
       ProviderSafety safety, Exit exit, NextState next) throws SQLException {
     UUID work = store.write(Store.definition(safety));
     Claim claim = worker.claim(work);
@@ -71,7 +71,7 @@ class LateOutcomeTest {
 
   @ParameterizedTest
   @CsvSource({"RETRY, CANCELED", "UNKNOWN, SUSPENDED"})
-  void repeatedReportOfACanceledWork_getsTheFirstAnswer(Exit exit, NextState next)
+  void duplicateOutcomeOfCanceledJob_returnsOriginalState(Exit exit, NextState next)
       throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
@@ -82,7 +82,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void repeatedSuccessAfterTheDeadline_getsTheFirstAnswer() throws SQLException {
+  void duplicateSuccessAfterDeadline_returnsOriginalState() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     store.passDeadline(work);
@@ -96,7 +96,7 @@ class LateOutcomeTest {
 
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "NO_EFFECT", "UNKNOWN"})
-  void anotherReportOfTheSameClaim_isQuarantined(Exit exit) throws SQLException {
+  void conflictingOutcome_isQuarantined(Exit exit) throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     worker.finish(claim, Exit.SUCCEEDED);
@@ -122,7 +122,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void lateSuccess_leavesTheResultOfTheAttemptThatEndedTheWork() throws SQLException {
+  void lateSuccess_doesNotOverwriteResult() throws SQLException {
     UUID work = write();
     Claim late = worker.claim(work);
     lose(late);
@@ -141,9 +141,9 @@ class LateOutcomeTest {
     assertThat(store.history(work)).endsWith("succeeded late_outcome:succeeded");
   }
 
-  /** It says what the end of the lease has said already, and why: operators may want to know. */
+  /** The state is already ambiguous, but the code is useful to operators. */
   @Test
-  void lateReportOfAnUnknownOutcome_isKeptBesideTheSuspendedWork() throws SQLException {
+  void lateAmbiguousOutcome_isRecordedInHistory() throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
     Claim claim = worker.claim(work);
     lose(claim);
@@ -156,9 +156,9 @@ class LateOutcomeTest {
     assertThat(store.history(work)).endsWith("suspended:lease_expired late_outcome:code");
   }
 
-  /** It speaks for its own permit; there may be other reasons to doubt. */
+  /** Other attempts may still have had an effect. */
   @Test
-  void lateReportThatNothingWasSent_settlesItsOwnPermit_andDoubtStays() throws SQLException {
+  void lateNoEffect_settlesOwnPermit_andJobStaysAmbiguous() throws SQLException {
     UUID work = write();
     Claim claim = takenOver(work);
 
@@ -170,7 +170,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void lateReportThatNothingWasSent_doesNotTouchAPermitThatIsSettled() throws SQLException {
+  void lateNoEffect_doesNotChangeSettledPermit() throws SQLException {
     UUID work = write();
     Claim claim = takenOver(work);
     store.change("permit", work, "state = 'applied'");
@@ -183,7 +183,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void reportThatMeetsAnOpenHandoff_isLeftOut_andWaitsWhenItIsSentAlone() throws Exception {
+  void outcomeDuringOpenHandoff_isSkippedInBatch_andBlocksAlone() throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
     UUID free = write();
@@ -205,7 +205,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void reportAfterARotation_isRefusedByName() throws SQLException {
+  void outcomeAfterRotation_failsWithEpochMismatch() throws SQLException {
     try (Store rotated = new Store();
         SteppedWorker old = new SteppedWorker(rotated)) {
       UUID work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
@@ -223,7 +223,7 @@ class LateOutcomeTest {
     }
   }
 
-  /** Lets the lease end and another worker take over. */
+  /** Expires the lease and lets another worker claim the job. */
   private Claim takenOver(UUID work) throws SQLException {
     Claim claim = worker.claim(work);
     lose(claim);
@@ -233,7 +233,7 @@ class LateOutcomeTest {
     return claim;
   }
 
-  /** Lets the lease end without a report. */
+  /** Expires the lease without an outcome. */
   private void lose(Claim claim) throws SQLException {
     store.expireLease(claim.workId());
     worker.settleLost(List.of(claim));

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What renews a lease, what ends it, and who respects it (protocol section 4). */
+/** Lease renewal and expiry (protocol section 4). */
 class LeaseTest {
 
-  /** No test lasts as long, however busy the machine is. */
+  /** Long enough never to expire during a test. */
   private static final Duration HOUR = Duration.ofHours(1);
 
   private static Store store;
@@ -51,7 +51,7 @@ class LeaseTest {
   }
 
   @Test
-  void lease_lastsAsLongAsThePolicySays() throws SQLException {
+  void lease_hasConfiguredDuration() throws SQLException {
     UUID work = write();
 
     long nanos = worker.takeBeside(work).get(0).leaseNanos();
@@ -103,7 +103,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewal_waitsForNobody_andABusyRowIsNotALostLease() throws SQLException {
+  void renewal_skipsLockedRowWithoutLosingLease() throws SQLException {
     UUID work = write();
     UUID free = write();
     Claim claim = worker.claim(work);
@@ -122,7 +122,7 @@ class LeaseTest {
     assertIsRenewed(worker.renewed(claim));
   }
 
-  /** Renewals begin early enough for a transaction that is open for half a lease. */
+  /** Renewal starts early enough to outlast a transaction that is open for half a lease. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void lease_survivesACancellationThatIsNotCommittedYet(boolean isCommitted) throws SQLException {
@@ -146,7 +146,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewal_passesAScopeThatIsBeingChanged() throws SQLException {
+  void renewal_isNotBlockedByScopeLock() throws SQLException {
     Claim claim = worker.claim(write());
 
     try (CallerSession disabling = CallerSession.open(store.database)) {
@@ -157,7 +157,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewal_reachesToTheMaximumLifetimeAndNoFurther() throws SQLException {
+  void renewal_isCappedByAttemptTimeout() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     leave("20 minutes", work);
@@ -169,7 +169,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewal_reachesToTheDeadlineAndNoFurther() throws SQLException {
+  void renewal_isCappedByDeadline() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     leave("20 minutes", work);
@@ -181,7 +181,7 @@ class LeaseTest {
   }
 
   @Test
-  void lease_endsAtTheDeadlineFromTheBeginning() throws SQLException {
+  void initialLease_isCappedByDeadline() throws SQLException {
     UUID work = write();
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '20 minutes'");
 
@@ -215,7 +215,7 @@ class LeaseTest {
   }
 
   @Test
-  void renewal_tellsThatSomebodyWantsTheWorkCanceled() throws SQLException {
+  void renewal_reportsCancellationRequest() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     assertThat(worker.renewed(claim).cancelRequested()).isFalse();
@@ -225,9 +225,9 @@ class LeaseTest {
     assertThat(worker.renewed(claim).cancelRequested()).isTrue();
   }
 
-  /** The claim says that no other worker has taken over, and that is all that counts. */
+  /** The lease generation proves that no other worker has claimed the job. */
   @Test
-  void reportAfterTheLease_isAsGoodAsBefore_whileNobodyHasTakenOver() throws SQLException {
+  void outcomeAfterLeaseExpiry_isAcceptedUntilRecovery() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);

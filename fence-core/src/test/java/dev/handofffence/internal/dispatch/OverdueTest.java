@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Work that no worker ends any more: its lease is lost, or it was never taken in time. */
+/** Recovery of expired leases and of ready jobs that missed a deadline. */
 class OverdueTest {
 
   private Store store;
@@ -46,7 +46,7 @@ class OverdueTest {
     "RECONCILE_BEFORE_RETRY, suspended/reconciliation_required",
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
-  void leaseOfAWorkerThatDied_isSettledByAnyOther(ProviderSafety safety, String state)
+  void leaseOfDeadWorker_isRecoveredByAnotherWorker(ProviderSafety safety, String state)
       throws SQLException {
     UUID work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker killed = new SteppedWorker(store)) {
@@ -64,9 +64,9 @@ class OverdueTest {
     assertThat(settleOverdue()).isEmpty();
   }
 
-  /** The attempts may never have begun, but a Work that kills its workers has to end, too. */
+  /** A job that crashes every worker must eventually stop being retried. */
   @Test
-  void claimsThatEndWithoutAReport_countFromTheHundredAndFirstOn() throws SQLException {
+  void lostLeases_countAsAttemptsAfterTheFirstHundred() throws SQLException {
     UUID work = write();
     store.change("dispatch", work, "lost_lease_count = 99");
 
@@ -83,7 +83,7 @@ class OverdueTest {
   }
 
   @Test
-  void leaseThatWasRenewedMeanwhile_isNotSettled() throws SQLException {
+  void concurrentlyRenewedLease_isNotRecovered() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
     store.expireLease(work);
@@ -96,7 +96,7 @@ class OverdueTest {
   }
 
   @Test
-  void leaseOfWorkThatWasTakenAgainMeanwhile_isNotSettled() throws SQLException {
+  void concurrentlyReclaimedJob_isNotRecovered() throws SQLException {
     UUID work = write();
     worker.claim(work);
     store.expireLease(work);
@@ -111,7 +111,7 @@ class OverdueTest {
   }
 
   @Test
-  void lockedWork_doesNotHoldUpTheOthers() throws SQLException {
+  void lockedJob_doesNotBlockRecoveryOfOthers() throws SQLException {
     UUID locked = write();
     UUID free = write();
     worker.claim(locked);
@@ -130,11 +130,10 @@ class OverdueTest {
     assertThat(settleOverdue()).containsExactly(NextState.READY);
   }
 
-  /** It is neither taken nor at the head of its lane for ever. */
+  /** The job must not remain at the head of its partition. */
   @ParameterizedTest
   @CsvSource({"deadline_at, deadline_passed", "start_deadline_at, max_age_passed"})
-  void workWhoseLastMomentHasPassed_isNotTaken_andFails(String column, String code)
-      throws SQLException {
+  void expiredJob_failsWithoutBeingClaimed(String column, String code) throws SQLException {
     UUID work = write();
     store.change("dispatch", work, column + " = clock_timestamp()");
 
@@ -148,7 +147,7 @@ class OverdueTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"deadline_at", "start_deadline_at"})
-  void workInDoubtWhoseLastMomentHasPassed_isSuspended(String column) throws SQLException {
+  void expiredAmbiguousJob_isSuspended(String column) throws SQLException {
     UUID work = write();
     worker.finish(worker.claim(work), Exit.UNKNOWN);
     store.change("dispatch", work, column + " = clock_timestamp()");
@@ -160,7 +159,7 @@ class OverdueTest {
   }
 
   @Test
-  void leasesOfAnOlderEpoch_areLeftToARelease() throws SQLException {
+  void leasesOfOlderEpoch_areNotRecovered() throws SQLException {
     UUID work = write();
     worker.claim(work);
     store.expireLease(work);
@@ -170,10 +169,10 @@ class OverdueTest {
     assertThat(store.state(work)).isEqualTo("suspended/epoch_changed");
   }
 
-  /** A reconciler is asked when the effect can have been seen by the provider, not before. */
+  /** A request in flight needs time to reach the provider. */
   @ParameterizedTest
   @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
-  void suspendedWorkInDoubt_isAskedAboutAfterOneLease(ProviderSafety safety, String pause)
+  void ambiguousJob_isReconciledAfterOneLeaseDuration(ProviderSafety safety, String pause)
       throws SQLException {
     UUID work = store.write(Store.definition(safety));
 

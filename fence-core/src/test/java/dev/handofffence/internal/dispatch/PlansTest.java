@@ -16,10 +16,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Each step reads what it needs, whatever else is in the store: 100,000 rows of other lanes, rows
- * of another epoch, rows that are gone and not cleaned away, and Works that have ended, of which
- * {@code -Dfence.test.finished=10000000} writes ten million. Its plans were made when all was
- * small.
+ * Plans cached for an empty store must stay efficient with 100,000 rows in other partitions, rows
+ * of other epochs, dead rows and finished jobs. Use {@code -Dfence.test.finished=10000000} for ten
+ * million finished jobs.
  */
 class PlansTest {
 
@@ -36,9 +35,9 @@ class PlansTest {
   private final WorkContract<String, String> accepted = Store.definition(ProviderSafety.IDEMPOTENT);
 
   @Test
-  void everyStep_readsAsMuchOfAFullStoreAsOfAnEmptyOne() throws SQLException {
+  void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Store store = new Store();
-        Steps steps = new Steps(store)) {
+        PageCounter steps = new PageCounter(store)) {
       WorkRows.of(store.database, ours).in(Store.SCOPE).write(15 * BATCH);
       steps.run();
       Map<String, Integer> few = steps.run();
@@ -57,7 +56,7 @@ class PlansTest {
 
   /** A worker may have thousands of leases, and had none when its statements were planned. */
   @Test
-  void eachStep_findsALeaseByItsKey() throws SQLException {
+  void everyOperation_findsLeaseByKey() throws SQLException {
     try (Store store = new Store();
         SteppedWorker worker = new SteppedWorker(store)) {
       WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
@@ -75,9 +74,9 @@ class PlansTest {
     }
   }
 
-  /** A long transaction kept the file of an empty queue: such a table looks cheap to read. */
+  /** A long transaction prevents truncation of the empty table, which then looks cheap to scan. */
   @Test
-  void queueThatWasEmptied_isNotReadForEachLease() throws SQLException {
+  void emptiedQueue_isNotScannedPerLease() throws SQLException {
     try (Store store = new Store();
         SteppedWorker worker = new SteppedWorker(store)) {
       leaveDeadRows(store);
@@ -146,20 +145,20 @@ class PlansTest {
             .formatted(LONG_AGO));
   }
 
-  /** Takes, renews, ends and looks as one worker, and counts the pages that each step asks for. */
-  private final class Steps implements AutoCloseable {
+  /** Claims, renews, finishes and polls as one worker, counting page reads per operation. */
+  private final class PageCounter implements AutoCloseable {
 
     private final Store store;
     private final SteppedWorker worker;
     private final Connection dispatcher;
-    private final DispatchPoller places;
+    private final DispatchPoller limit;
     private final LostLeases lost;
 
-    Steps(Store store) throws SQLException {
+    PageCounter(Store store) throws SQLException {
       this.store = store;
       this.worker = new SteppedWorker(store);
       this.dispatcher = store.database.dispatcher().getConnection();
-      this.places =
+      this.limit =
           new DispatchPoller(
               store.identity(), new ContractTable(), row -> row.name().equals(ours.name()));
       this.lost = new LostLeases(store.identity());
@@ -167,7 +166,7 @@ class PlansTest {
 
     Map<String, Integer> run() throws SQLException {
       Map<String, Integer> pages = new TreeMap<>();
-      Partition lane =
+      Partition partition =
           Partitions.of(
                   store.database,
                   "due_at < now() AND contract_key ="
@@ -175,31 +174,31 @@ class PlansTest {
                           .formatted(ours.name()))
               .get(0)
               .partition();
-      List<PartitionCursor> lanes = List.of(new PartitionCursor(lane, AN_HOUR_OF_2026));
+      List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, AN_HOUR_OF_2026));
       List<Claim> claims = new ArrayList<>();
       pages.put("accept", count(worker.connection, this::accept));
-      pages.put("look", count(dispatcher, () -> places.poll(dispatcher)));
+      pages.put("poll", count(dispatcher, () -> limit.poll(dispatcher)));
       pages.put(
           "take",
           count(
               worker.connection,
               () ->
-                  worker.claim(lanes, 4 * BATCH, 4 * BATCH).stream()
+                  worker.claim(partitions, 4 * BATCH, 4 * BATCH).stream()
                       .map(ClaimedWork::claim)
                       .forEach(claims::add)));
       assertThat(claims).hasSize(4 * BATCH);
       pages.put("renew", count(worker.connection, () -> worker.renew(claims.get(0))));
-      pages.put("succeed", countEnd(claims.subList(0, BATCH), Exit.SUCCEEDED));
-      pages.put("retry", countEnd(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
-      pages.put("fail", countEnd(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
+      pages.put("succeed", countFinish(claims.subList(0, BATCH), Exit.SUCCEEDED));
+      pages.put("retry", countFinish(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
+      pages.put("fail", countFinish(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
       List<Claim> dead = claims.subList(3 * BATCH, 4 * BATCH);
       dead.forEach(claim -> store.expireLease(claim.workId()));
-      pages.put("overdue", count(dispatcher, () -> places.overdue(dispatcher, 100)));
+      pages.put("overdue", count(dispatcher, () -> limit.overdue(dispatcher, 100)));
       pages.put(
           "settle",
           count(
               worker.connection,
-              () -> lost.settle(worker.connection, places.overdue(dispatcher, 100))));
+              () -> lost.settle(worker.connection, limit.overdue(dispatcher, 100))));
       return pages;
     }
 
@@ -213,7 +212,7 @@ class PlansTest {
       worker.connection.setAutoCommit(true);
     }
 
-    private int countEnd(List<Claim> claims, Exit exit) throws SQLException {
+    private int countFinish(List<Claim> claims, Exit exit) throws SQLException {
       return count(worker.connection, () -> end(worker, claims, exit));
     }
 
@@ -223,7 +222,7 @@ class PlansTest {
       return (int) (pages(session) - before);
     }
 
-    /** Pages of our tables and indexes that the session has asked for. */
+    /** Returns the number of table and index pages that the session has read. */
     private long pages(Connection session) throws SQLException {
       flushCounters(session);
       return Long.parseLong(
@@ -241,7 +240,8 @@ class PlansTest {
 
   private static void end(SteppedWorker worker, List<Claim> claims, Exit exit) throws SQLException {
     assertThat(
-            worker.finish(claims.stream().map(claim -> SteppedWorker.report(claim, exit)).toList()))
+            worker.finish(
+                claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList()))
         .doesNotContainNull();
   }
 

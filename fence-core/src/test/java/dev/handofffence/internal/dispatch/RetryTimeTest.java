@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When the next attempt is due, and when there is none (protocol section 5). */
+/** Retry scheduling (protocol section 5). */
 class RetryTimeTest {
 
   private static final RetryPolicy LONG =
@@ -55,19 +55,19 @@ class RetryTimeTest {
     worker.close();
   }
 
-  /** The sessions are in a zone that changes its clocks within these delays. */
+  /** The session time zone has a daylight saving transition within these delays. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
-  void exponentialDelay_isThatOfThePolicyAfterEachAttempt(int attempt) throws SQLException {
+  void exponentialBackoff_followsPolicy(int attempt) throws SQLException {
     UUID work = write(LONG);
     store.change("dispatch", work, "attempt = " + (attempt - 1));
 
     assertThat(failOnce(work)).isEqualTo(NextState.READY);
 
-    assertThat(sinceReport(work)).isEqualTo(delayAfter(attempt));
+    assertThat(sinceOutcome(work)).isEqualTo(delayAfter(attempt));
   }
 
-  /** min(300 days, 7 ms × 2^(n-1)), counted in another way than the library does. */
+  /** Computes min(300 days, 7 ms × 2^(n-1)) independently of the library. */
   private static Duration delayAfter(int attempt) {
     BigInteger millis = BigInteger.valueOf(7).shiftLeft(attempt - 1);
     return Duration.ofMillis(
@@ -75,58 +75,58 @@ class RetryTimeTest {
   }
 
   @Test
-  void attemptPlan_usesItsNextSlot() throws SQLException {
+  void schedule_usesNextEntry() throws SQLException {
     UUID work = writePlanned(0, 60, 24 * 60 * 200);
 
     failOnce(work);
 
-    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofHours(1));
+    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofHours(1));
   }
 
   @Test
-  void attemptPlan_passesOverSlotsThatAreOver() throws SQLException {
+  void schedule_skipsMissedEntries() throws SQLException {
     UUID work = writePlanned(0, 60, 120, 24 * 60 * 200);
-    acceptedEarlier(work, "121 minutes");
+    enqueuedEarlier(work, "121 minutes");
 
     failOnce(work);
 
-    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofDays(200));
+    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofDays(200));
   }
 
   @Test
-  void attemptPlan_givesEachAttemptASlotOfItsOwn() throws SQLException {
+  void schedule_usesEachEntryOnce() throws SQLException {
     UUID work = writePlanned(0, 60, 120);
-    // The first attempt was reported and taken again at once, within the first slot's time.
+    // The second attempt is claimed before its scheduled time.
     store.change("dispatch", work, "attempt = 1");
 
     failOnce(work);
 
-    assertThat(sinceAcceptance(work)).isEqualTo(Duration.ofHours(2));
+    assertThat(sinceEnqueue(work)).isEqualTo(Duration.ofHours(2));
   }
 
   @Test
-  void attemptPlan_withoutAFurtherSlot_fails() throws SQLException {
+  void exhaustedSchedule_failsJob() throws SQLException {
     UUID work = writePlanned(0, 60, 120);
-    acceptedEarlier(work, "120 minutes 30 seconds");
+    enqueuedEarlier(work, "120 minutes 30 seconds");
 
     assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
   }
 
-  /** It may never have begun, so it still has its turn: after the retry delay, not a slot later. */
+  /** The attempt may never have started, so it is repeated after the retry delay. */
   @Test
-  void lostAttempt_ofAPlan_doesNotUseItsSlotUp() throws SQLException {
+  void lostLease_doesNotConsumeScheduleEntry() throws SQLException {
     UUID work = writePlanned(0, 60);
     Claim lost = worker.claim(work);
     store.expireLease(work);
 
     assertThat(worker.settleLost(List.of(lost))).containsExactly(NextState.READY);
 
-    assertThat(sinceReport(work)).isEqualTo(Duration.ofMinutes(1));
+    assertThat(sinceOutcome(work)).isEqualTo(Duration.ofMinutes(1));
     store.makeDue(work);
     assertThat(worker.claim(work).attempt()).isEqualTo(1);
   }
 
-  /** No attempt could start in time, so the Work need not wait to learn it. */
+  /** The job fails immediately, because no attempt could start in time. */
   @ParameterizedTest
   @CsvSource({
     "deadline_at, 59 seconds, FAILED",
@@ -134,7 +134,7 @@ class RetryTimeTest {
     "start_deadline_at, 59 seconds, FAILED",
     "start_deadline_at, 1 hour, READY",
   })
-  void retryPastTheLastMoment_isNotScheduled(String column, String left, NextState next)
+  void retryAfterDeadline_isNotScheduled(String column, String left, NextState next)
       throws SQLException {
     UUID work = write(MINUTE);
     Claim claim = worker.claim(work);
@@ -144,29 +144,28 @@ class RetryTimeTest {
   }
 
   @Test
-  void work_isNotTakenBeforeItIsDue() throws SQLException {
+  void job_isNotClaimedBeforeItIsDue() throws SQLException {
     UUID work = write(MINUTE);
     store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
 
     assertThat(worker.takeBeside(work)).isEmpty();
   }
 
-  /** Others that could read it get the chance to, sooner at first than later. */
+  /** Another worker may be able to decode the job. */
   @ParameterizedTest
   @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
-  void unavailableWork_isOfferedAgainAfterAPauseThatDoubles(int before, int seconds)
-      throws SQLException {
+  void undecodableJob_isRetriedWithBackoff(int before, int seconds) throws SQLException {
     UUID work = write(MINUTE);
     store.change("dispatch", work, "decode_failure_count = " + before);
 
     assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
 
-    assertThat(sinceReport(work)).isEqualTo(Duration.ofSeconds(seconds));
+    assertThat(sinceOutcome(work)).isEqualTo(Duration.ofSeconds(seconds));
     assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
   }
 
   @Test
-  void workThatIsUnavailableTenTimesInARow_isSuspended() throws SQLException {
+  void tenConsecutiveDecodeFailures_suspendJob() throws SQLException {
     UUID work = write(MINUTE);
 
     for (int time = 1; time < 10; time++) {
@@ -181,7 +180,7 @@ class RetryTimeTest {
 
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "UNKNOWN", "CLAIM_RELEASED", "POSTPONED"})
-  void anyOtherExit_beginsTheRowAnew(Exit exit) throws SQLException {
+  void otherOutcome_resetsDecodeFailureCount(Exit exit) throws SQLException {
     UUID work = write(MINUTE);
     store.change("dispatch", work, "decode_failure_count = 9");
 
@@ -191,12 +190,12 @@ class RetryTimeTest {
   }
 
   @Test
-  void postponedWork_isOfferedAgainAfterFiveSeconds_howeverOften() throws SQLException {
+  void postponedJob_isAlwaysDueAfterFiveSeconds() throws SQLException {
     UUID work = write(MINUTE);
 
     for (int time = 0; time < 12; time++) {
       assertThat(worker.finish(worker.claim(work), Exit.POSTPONED)).isEqualTo(NextState.READY);
-      assertThat(sinceReport(work)).isEqualTo(Duration.ofSeconds(5));
+      assertThat(sinceOutcome(work)).isEqualTo(Duration.ofSeconds(5));
       store.makeDue(work);
     }
 
@@ -204,7 +203,7 @@ class RetryTimeTest {
   }
 
   @Test
-  void handedBackWork_keepsItsPlaceInTheLane_andItsAttempt() throws SQLException {
+  void releasedJob_keepsQueuePositionAndAttempt() throws SQLException {
     UUID work = write(MINUTE);
     String due = store.dispatch(work, "due_at");
 
@@ -242,15 +241,15 @@ class RetryTimeTest {
     return Store.definition(ProviderSafety.IDEMPOTENT, retry);
   }
 
-  private static void acceptedEarlier(UUID work, String interval) {
+  private static void enqueuedEarlier(UUID work, String interval) {
     store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
   }
 
-  private static Duration sinceReport(UUID work) {
+  private static Duration sinceOutcome(UUID work) {
     return difference("d.due_at", "max(p.settled_at)", work);
   }
 
-  private static Duration sinceAcceptance(UUID work) {
+  private static Duration sinceEnqueue(UUID work) {
     return difference("d.due_at", "max(w.enqueued_at)", work);
   }
 

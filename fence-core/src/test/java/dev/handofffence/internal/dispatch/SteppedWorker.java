@@ -13,10 +13,10 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** A worker that does single steps, and can stop like a killed process after any. */
+/** A worker that a test drives one operation at a time, and can abandon to simulate a crash. */
 final class SteppedWorker implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   final UUID id = UUID.randomUUID();
   final Connection connection;
@@ -33,17 +33,17 @@ final class SteppedWorker implements AutoCloseable {
     this.connection = store.database.runtime().getConnection();
   }
 
-  /** Takes what is due in the lane of a Work. */
+  /** Claims the due jobs in the partition of the given job. */
   List<ClaimedWork> takeBeside(UUID work) throws SQLException {
     return claim(Partitions.of(store.database, "work_id = '" + work + "'"), 100, 100);
   }
 
-  List<ClaimedWork> claim(List<PartitionCursor> lanes, int places, int mostOfALane)
+  List<ClaimedWork> claim(List<PartitionCursor> partitions, int limit, int partitionLimit)
       throws SQLException {
-    return leases.claim(connection, lanes, places, mostOfALane);
+    return leases.claim(connection, partitions, limit, partitionLimit);
   }
 
-  /** Claims a Work that is due. */
+  /** Claims a job that is due. */
   Claim claim(UUID work) throws SQLException {
     return takeBeside(work).stream()
         .map(ClaimedWork::claim)
@@ -66,16 +66,16 @@ final class SteppedWorker implements AutoCloseable {
     return leases.renew(connection, claims);
   }
 
-  /** Ends a claim without waiting; null when it was left out. */
+  /** Records an outcome without blocking. Returns null if it was skipped. */
   @Nullable NextState finish(Claim claim, Exit exit) throws SQLException {
-    return finish(List.of(report(claim, exit))).get(0);
+    return finish(List.of(outcome(claim, exit))).get(0);
   }
 
-  List<@Nullable NextState> finish(List<AttemptOutcome> reports) throws SQLException {
-    return leases.finish(connection, reports);
+  List<@Nullable NextState> finish(List<AttemptOutcome> outcomes) throws SQLException {
+    return leases.finish(connection, outcomes);
   }
 
-  /** Settles leases that have ended, of whichever worker. */
+  /** Recovers the expired leases of all workers. */
   List<@Nullable NextState> settleLost(List<Claim> claims) throws SQLException {
     return new LostLeases(store.identity())
         .settle(
@@ -86,20 +86,20 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   NextState endAlone(Claim claim, Exit exit) throws SQLException {
-    return leases.finishOne(connection, report(claim, exit), PATIENCE);
+    return leases.finishOne(connection, outcome(claim, exit), TIMEOUT);
   }
 
-  /** Sends a report that has to wait, on a thread of its own. */
+  /** Records an outcome on another thread, where it may block. */
   Background<NextState> endAloneInBackground(Claim claim, Exit exit) {
     return Background.start(() -> endAlone(claim, exit));
   }
 
-  /** Returns when a statement of this worker waits for another session. */
+  /** Waits until another session blocks a statement of this worker. */
   void awaitBlockedBy(CallerSession other) throws SQLException {
     Waits.untilBlockedBy(store.database, other.backend());
   }
 
-  static AttemptOutcome report(Claim claim, Exit exit) {
+  static AttemptOutcome outcome(Claim claim, Exit exit) {
     return exit == Exit.SUCCEEDED
         ? AttemptOutcome.succeeded(claim, new byte[] {'x'})
         : AttemptOutcome.of(claim, exit, "code");

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The table of protocol section 5, for every combination of what it depends on. */
+/** Checks the transition table of protocol section 5 for every combination of inputs. */
 class TransitionTest {
 
   /**
-   * The first line that fits says what becomes of the permit and the Work. Conditions that are not
-   * named do not matter.
+   * The first matching line gives the permit state and job state. Omitted conditions match any
+   * value.
    */
   private static final String TABLE =
       """
@@ -87,15 +87,15 @@ class TransitionTest {
 
   @ParameterizedTest
   @EnumSource(names = "EXPIRED", mode = EnumSource.Mode.EXCLUDE)
-  void endOfClaims_isFollowedByWhatTheTableSays(Exit exit) throws SQLException {
-    check(exit, TransitionTest::endTogether);
+  void batchedOutcomes_followTransitionTable(Exit exit) throws SQLException {
+    check(exit, TransitionTest::finishBatch);
   }
 
   @ParameterizedTest
   @EnumSource(
       names = {"EXPIRED", "LOST"},
       mode = EnumSource.Mode.EXCLUDE)
-  void endOfAClaimThatIsSentAlone_isFollowedByTheSame(Exit exit) throws SQLException {
+  void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
     check(exit, TransitionTest::endAlone);
   }
 
@@ -108,8 +108,8 @@ class TransitionTest {
     Map<Case, Claim> claims = new LinkedHashMap<>();
     try (SteppedWorker worker = new SteppedWorker(store)) {
       for (ProviderSafety safety : ProviderSafety.values()) {
-        Iterator<Claim> taken = take(worker, safety, 16).iterator();
-        Case.all(exit, safety).forEach(given -> claims.put(given, taken.next()));
+        Iterator<Claim> claimed = take(worker, safety, 16).iterator();
+        Case.all(exit, safety).forEach(given -> claims.put(given, claimed.next()));
       }
       claims.forEach((given, claim) -> store.change("dispatch", claim.workId(), given.facts()));
       end.of(worker, exit, List.copyOf(claims.values()));
@@ -122,17 +122,17 @@ class TransitionTest {
                     .isEqualTo(line(given)));
   }
 
-  private static List<Claim> take(SteppedWorker worker, ProviderSafety safety, int works)
+  private static List<Claim> take(SteppedWorker worker, ProviderSafety safety, int jobs)
       throws SQLException {
     WorkContract<String, String> definition = Store.definition(safety);
-    WorkRows.of(store.database, definition).in(Store.SCOPE).write(works - 1);
-    List<ClaimedWork> taken = worker.takeBeside(store.write(definition));
-    assertThat(taken).hasSize(works);
-    return taken.stream().map(ClaimedWork::claim).toList();
+    WorkRows.of(store.database, definition).in(Store.SCOPE).write(jobs - 1);
+    List<ClaimedWork> claimed = worker.takeBeside(store.write(definition));
+    assertThat(claimed).hasSize(jobs);
+    return claimed.stream().map(ClaimedWork::claim).toList();
   }
 
-  /** In one batch; a success after the deadline is left out of it and sent alone. */
-  private static void endTogether(SteppedWorker worker, Exit exit, List<Claim> claims)
+  /** Records one batch, then individually records the skipped successes after the deadline. */
+  private static void finishBatch(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     if (exit == Exit.LOST) {
       claims.forEach(claim -> store.expireLease(claim.workId()));
@@ -140,7 +140,7 @@ class TransitionTest {
       return;
     }
     List<@Nullable NextState> ends =
-        worker.finish(claims.stream().map(claim -> SteppedWorker.report(claim, exit)).toList());
+        worker.finish(claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList());
     for (int i = 0; i < ends.size(); i++) {
       if (ends.get(i) == null) {
         worker.endAlone(claims.get(i), exit);
@@ -167,21 +167,21 @@ class TransitionTest {
   }
 
   /**
-   * What decides about a claim that ends.
+   * The inputs of a transition.
    *
-   * @param isInDoubt whether an earlier attempt may have had an effect
+   * @param isAmbiguous whether an earlier attempt may have had an effect
    * @param isInTime whether there is time for another attempt
    * @param hasAttempt whether the policy allows another attempt
    */
   private record Case(
       Exit exit,
       ProviderSafety safety,
-      boolean isInDoubt,
+      boolean isAmbiguous,
       boolean isCanceled,
       boolean isInTime,
       boolean hasAttempt) {
 
-    /** Returns the sixteen combinations of the rest. */
+    /** Returns all sixteen combinations of the flags. */
     static List<Case> all(Exit exit, ProviderSafety safety) {
       return IntStream.range(0, 16)
           .mapToObj(
@@ -196,7 +196,7 @@ class TransitionTest {
           .toList();
     }
 
-    /** Everything that a line of the table may say of this case. */
+    /** Returns the table conditions that this case satisfies. */
     List<String> words() {
       String policy =
           switch (safety) {
@@ -208,17 +208,17 @@ class TransitionTest {
           exit.name(),
           "any",
           policy,
-          isInDoubt ? "doubt" : "no-doubt",
+          isAmbiguous ? "doubt" : "no-doubt",
           isCanceled ? "canceled" : "not-canceled",
           isInTime ? "in-time" : "too-late",
           hasAttempt ? "attempt-left" : "no-attempt-left");
     }
 
-    /** The same as columns of dispatch, for a contract with three attempts. */
+    /** Returns this case as dispatch column values, for a contract with three attempts. */
     String facts() {
       return "ambiguous = %s, attempt = %d, cancel_requested_at = %s, deadline_at = %s"
           .formatted(
-              isInDoubt,
+              isAmbiguous,
               hasAttempt ? 2 : 3,
               isCanceled ? "clock_timestamp()" : "NULL",
               isInTime ? "NULL" : "clock_timestamp()");

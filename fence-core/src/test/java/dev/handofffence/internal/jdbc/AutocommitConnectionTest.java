@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Connections of the application's pool go back as they came, or not at all. */
+/** Borrowed connections are either restored or discarded. */
 class AutocommitConnectionTest {
 
   private final DurableDatabase database = DurableDatabase.create();
@@ -22,9 +22,9 @@ class AutocommitConnectionTest {
     database.close();
   }
 
-  /** The next borrower's statements once committed one by one, where the pool resets nothing. */
+  /** Some pools do not reset autocommit for the next borrower. */
   @Test
-  void connectionOfAFailedCall_goesBackWithoutAutocommit() throws SQLException {
+  void failedCall_restoresAutocommitSetting() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
       connection.setAutoCommit(false);
 
@@ -35,9 +35,9 @@ class AutocommitConnectionTest {
     }
   }
 
-  /** It may have answers that were not read: the next borrower would take them for its own. */
+  /** The next borrower must not receive unread responses. */
   @Test
-  void connectionOfACallWithAnError_isClosed() throws SQLException {
+  void error_closesConnection() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
       assertThatThrownBy(() -> fail(connection, new OutOfMemoryError("no heap")))
           .isInstanceOf(OutOfMemoryError.class);
@@ -47,15 +47,15 @@ class AutocommitConnectionTest {
   }
 
   @Test
-  void poolWithoutAFreeConnection_isNamed() throws SQLException {
+  void exhaustedPool_isReported() throws SQLException {
     try (HikariDataSource pool = new HikariDataSource()) {
       pool.setJdbcUrl(database.jdbcUrl());
       pool.setUsername(DurableDatabase.RUNTIME);
       pool.setPassword(DurableDatabase.PASSWORD);
       pool.setMaximumPoolSize(1);
       pool.setConnectionTimeout(250);
-      try (Connection taken = pool.getConnection()) {
-        assertThat(taken.isClosed()).isFalse();
+      try (Connection claimed = pool.getConnection()) {
+        assertThat(claimed.isClosed()).isFalse();
         assertThatThrownBy(() -> AutocommitConnection.with(pool, "Testing", c -> true))
             .isInstanceOf(FenceException.class)
             .hasMessageContaining("the pool gave no connection in time");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Options of the driver with which the library cannot work are refused by name, at first use. */
+/** Unsupported driver options are rejected on first use. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConnectionModesTest {
 
@@ -30,7 +30,7 @@ class ConnectionModesTest {
         "preferQueryMode=extendedCacheEverything",
         "prepareThreshold=-1"
       })
-  void unsupportedOption_isRefusedByName(String options) {
+  void unsupportedOption_isNamedInError(String options) {
     String named = options.split(" ", -1)[0];
     try (StoreConnection host = new StoreConnection(database.runtimeWith(options.split(" ", -1)))) {
       assertThatThrownBy(() -> host.inOneRoundTrip(connection -> connection))

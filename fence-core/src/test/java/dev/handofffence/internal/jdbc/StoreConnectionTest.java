@@ -8,16 +8,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** A connection that a thread of a worker keeps to itself. */
+/** The dedicated connection of a worker thread. */
 class StoreConnectionTest {
 
   private final AtomicLong now = new AtomicLong();
 
-  /**
-   * The first job after a quiet night once waited 20 seconds for a connection that was long dead.
-   */
+  /** Otherwise the first job after an idle period would wait for the network timeout. */
   @Test
-  void connectionThatDiedWhileItWasIdle_isReplacedBeforeItIsNeeded() throws SQLException {
+  void deadIdleConnection_isReplacedBeforeUse() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
       int first = session(connection);
@@ -31,7 +29,7 @@ class StoreConnectionTest {
   }
 
   @Test
-  void connectionThatWasIdle_isKept() throws SQLException {
+  void liveIdleConnection_isKept() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
       int first = session(connection);

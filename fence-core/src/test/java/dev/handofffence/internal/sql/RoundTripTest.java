@@ -31,12 +31,12 @@ class RoundTripTest {
   }
 
   @Test
-  void longestTrip_isOneTransactionOnAnAutocommitConnection() throws SQLException {
+  void maxStatements_runInOneAutocommitTransaction() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
-      // More than once: the driver knows the statements better from then on.
+      // Repeated, because the driver behaves differently once the statements are prepared.
       for (int run = 0; run < 10; run++) {
         List<String> transactions =
-            trip(RoundTrip.MAX_STATEMENTS).send(connection, null).stream()
+            roundTrip(RoundTrip.MAX_STATEMENTS).send(connection, null).stream()
                 .map(rows -> rows.get(0).get(TRANSACTION))
                 .toList();
 
@@ -47,41 +47,41 @@ class RoundTripTest {
   }
 
   @Test
-  void tripThatTheDriverWouldCutInTwo_isNotSent() throws SQLException {
+  void tooManyStatements_areRejected() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
-      assertThatThrownBy(() -> trip(RoundTrip.MAX_STATEMENTS + 1).send(connection, null))
+      assertThatThrownBy(() -> roundTrip(RoundTrip.MAX_STATEMENTS + 1).send(connection, null))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("251 statements");
     }
   }
 
   @Test
-  void tripOfFewScripts_isPreparedOnTheServerAndAWideOneIsNot() throws SQLException {
+  void onlyShortRoundTrips_arePreparedOnServer() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
-      assertThat(preparedAfterTenTripsOf(connection, 10)).isEqualTo(0);
-      assertThat(preparedAfterTenTripsOf(connection, 9)).isEqualTo(9);
+      assertThat(preparedAfterTenExecutions(connection, 10)).isEqualTo(0);
+      assertThat(preparedAfterTenExecutions(connection, 9)).isEqualTo(9);
     }
   }
 
   @Test
-  void connectionThatPreparesNothing_isObeyed() throws SQLException {
+  void prepareThresholdZero_isRespected() throws SQLException {
     try (Connection usual = database.runtime().getConnection();
         Connection behindAPooler = database.runtimeWith("prepareThreshold=0").getConnection()) {
-      trip(1).executePrepared(usual);
-      trip(1).executePrepared(behindAPooler);
+      roundTrip(1).executePrepared(usual);
+      roundTrip(1).executePrepared(behindAPooler);
 
       assertThat(prepared(usual)).isEqualTo(1);
       assertThat(prepared(behindAPooler)).isEqualTo(0);
     }
   }
 
-  private static int preparedAfterTenTripsOf(Connection connection, int scripts)
+  private static int preparedAfterTenExecutions(Connection connection, int scripts)
       throws SQLException {
     for (int run = 0; run < 10; run++) {
-      RoundTrip trip = new RoundTrip();
+      RoundTrip roundTrip = new RoundTrip();
       Collections.nCopies(scripts, Script.of(WHICH_TRANSACTION))
-          .forEach(script -> trip.add(script, new Binds()));
-      trip.send(connection, null);
+          .forEach(script -> roundTrip.add(script, new Binds()));
+      roundTrip.send(connection, null);
     }
     return prepared(connection);
   }
@@ -94,7 +94,7 @@ class RoundTripTest {
     }
   }
 
-  private static RoundTrip trip(int statements) {
+  private static RoundTrip roundTrip(int statements) {
     Script script =
         Script.of(Collections.nCopies(statements, WHICH_TRANSACTION).toArray(Statement[]::new));
     return new RoundTrip().add(script, new Binds());

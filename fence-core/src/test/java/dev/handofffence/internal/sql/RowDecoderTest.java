@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.postgresql.PGStatement;
 
-/** What we read is what jOOQ would have read, whichever way the driver got it. */
+/** Decoded values must equal those of jOOQ, in both text and binary transfer. */
 class RowDecoderTest {
 
   private static final DurableDatabase DATABASE = DurableDatabase.create();
@@ -98,7 +98,7 @@ class RowDecoderTest {
 
   @ParameterizedTest
   @MethodSource("values")
-  void value_isWhatJooqReads(Field<?> field, int transfer) throws SQLException {
+  void value_matchesJooq(Field<?> field, int transfer) throws SQLException {
     Object ours = query(field, transfer, rows -> decode(rows, field).get(0).get(field));
     Object jooqs =
         query(
@@ -109,10 +109,10 @@ class RowDecoderTest {
     assertThat(ours).isEqualTo(jooqs);
   }
 
-  /** Where jOOQ takes one sign for that of all parts. */
+  /** jOOQ applies one sign to all components of an interval. */
   @ParameterizedTest
   @CsvSource({"1 day -00:00:00.25, PT23H59M59.75S", "-1 day 01:00:00, PT-23H"})
-  void intervalOfTwoSigns_isItsSum(String text, Duration length) throws SQLException {
+  void mixedSignInterval_isSummed(String text, Duration length) throws SQLException {
     Field<Duration> interval = field("{0}::interval", LENGTH, inline(text));
 
     Duration read = query(interval, AS_TEXT, rows -> decode(rows, interval).get(0).get(interval));
@@ -128,7 +128,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void typeThatIsNotKnown_isRefusedWhenTheStatementIsMade() {
+  void unsupportedType_isRejectedWhenStatementIsBuilt() {
     Field<?> range = field("int4range(1, 2)", SQLDataType.OTHER);
 
     assertThatThrownBy(() -> Statement.ofRows(DSL.select(range)))
@@ -157,7 +157,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void stateOfALaterSchema_isRefused() {
+  void unknownEnumLabel_isRejected() {
     Field<DispatchState> later = field("'petrified'::text", STATE);
 
     assertThatThrownBy(() -> query(later, AS_TEXT, rows -> decode(rows, later)))
@@ -166,7 +166,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void rowsOfManyBatches_areAllReadInOrder() throws SQLException {
+  void largeResult_isReadInOrder() throws SQLException {
     Field<Integer> number = field("generate_series(1, 100)", SQLDataType.INTEGER);
     Field<String> text = field("'row ' || generate_series(1, 100)", SQLDataType.CLOB);
 
@@ -182,7 +182,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void columnsOfOneName_areToldApartByTheirTables() {
+  void columnsWithSameName_areResolvedByTable() {
     Rows rows = rowOf(List.of(DISPATCH.STATE, PERMIT.STATE), "of the Work", "of the permit");
 
     assertThat((Object) rows.get(0).get(PERMIT.STATE)).isEqualTo("of the permit");
@@ -191,7 +191,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void columnThatIsNotInTheRow_isNamed() {
+  void missingColumn_isNamedInError() {
     Rows rows = rowOf(List.of(DISPATCH.STATE, DISPATCH.ATTEMPT), DispatchState.ready, 1);
 
     assertThatThrownBy(() -> rows.get(0).get(DISPATCH.REVISION))
@@ -202,7 +202,7 @@ class RowDecoderTest {
   }
 
   @Test
-  void rowOfAnotherWidth_isRefused() {
+  void wrongColumnCount_isRejected() {
     Field<Integer> one = inline(1);
 
     assertThatThrownBy(

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** A request to cancel reaches the section it is meant for, and nothing that follows it. */
+/** A cancel request affects only the guarded section. */
 class StatementGuardTest {
 
   private final Semaphore requests = new Semaphore(0);
@@ -34,7 +34,7 @@ class StatementGuardTest {
   }
 
   @Test
-  void sectionThatHasEnded_isNotCancelled() {
+  void exitedSection_isNotCanceled() {
     List<Runnable> deliveries = new ArrayList<>();
     StatementGuard guard = new StatementGuard(deliveries::add);
     guard.enter(connection);
@@ -45,9 +45,9 @@ class StatementGuardTest {
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** A server that is silent would keep the section, and the lock of its transaction, for ever. */
+  /** Otherwise an unresponsive server could block the section and hold its locks indefinitely. */
   @Test
-  void cancelForWhichNoThreadCanBeStarted_endsTheConnection() {
+  void cancelWithoutAvailableThread_abortsConnection() {
     StatementGuard guard =
         new StatementGuard(
             delivery -> {
@@ -61,7 +61,7 @@ class StatementGuardTest {
   }
 
   @Test
-  void cancelledGuard_letsNoSectionBegin() {
+  void canceledGuard_rejectsEntry() {
     StatementGuard guard = new StatementGuard(QueryCanceler.INSTANCE);
     guard.cancel();
 
@@ -69,26 +69,26 @@ class StatementGuardTest {
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** Its first statement sets the savepoint that undoes the rest: it must not be the one hit. */
+  /** The first statement sets the savepoint and must not be canceled. */
   @Test
-  void section_isGivenTimeToEndByItself() throws Exception {
+  void firstCancelRequest_isDelayed() throws Exception {
     List<Runnable> deliveries = new ArrayList<>();
     StatementGuard guard = new StatementGuard(deliveries::add, Long.MAX_VALUE, Long.MAX_VALUE);
     guard.enter(connection);
     guard.cancel();
-    Thread courier = new Thread(deliveries.get(0));
-    courier.start();
+    Thread canceler = new Thread(deliveries.get(0));
+    canceler.start();
 
     await()
         .atMost(Duration.ofMinutes(5))
-        .until(() -> courier.getState() == Thread.State.TIMED_WAITING);
+        .until(() -> canceler.getState() == Thread.State.TIMED_WAITING);
     assertThat(requests.availablePermits()).isZero();
     guard.exit();
-    courier.join();
+    canceler.join();
     assertThat(requests.availablePermits()).isZero();
   }
 
-  /** Every request is lost, and the first one cannot even be delivered. */
+  /** Ignores every cancel request, and throws on the first. */
   private PGConnection connection() {
     Object proxy =
         Proxy.newProxyInstance(

@@ -19,10 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sums with times are the same on every day of the year, whatever the session's zone. */
+/** Time arithmetic is independent of the date and the session time zone. */
 class TimesTest {
 
-  /** Lengths as acceptance writes them: of hours, never of days. */
+  /** Stored intervals use hours, never days. */
   @ParameterizedTest
   @CsvSource({
     "2026-03-28T12:00:00Z, PT24H",
@@ -30,7 +30,8 @@ class TimesTest {
     "2026-10-24T12:00:00Z, PT4800H",
     "2026-03-28T12:00:00Z, PT0.000001S",
   })
-  void sum_isExactAcrossAChangeOfTheClocks(Instant time, Duration length) throws SQLException {
+  void sum_isExactAcrossDaylightSavingTransition(Instant time, Duration length)
+      throws SQLException {
     Field<Duration> interval =
         field(
             "{0} * interval '1 microsecond'",
@@ -48,7 +49,7 @@ class TimesTest {
         "2026-12-17T09:01:02.123457Z",
         "2199-12-31T23:59:59.000001Z"
       })
-  void timeThatTravelsAsSeconds_comesBackExactly(Instant time) throws SQLException {
+  void conversionToSeconds_isLossless(Instant time) throws SQLException {
     double seconds = ask(Times.seconds(inline(time, SQLDataType.INSTANT)));
 
     assertThat(ask(Times.since1970(inline(seconds)))).isEqualTo(time);

@@ -25,9 +25,9 @@ class LookupSqlTest {
     database.close();
   }
 
-  /** Until ANALYZE has run again, plans are made for the tenant of yesterday. */
+  /** Lookups must stay efficient with stale statistics. */
   @Test
-  void oneWork_isFoundWithoutReadingTheOthersOfATenantThatHasGrown() throws SQLException {
+  void lookup_doesNotScanScopeThatHasGrown() throws SQLException {
     WorkRows rows = WorkRows.of(database, SEND).in(TENANT);
     UUID only = rows.write();
     database.execute("VACUUM ANALYZE");
@@ -49,7 +49,7 @@ class LookupSqlTest {
   }
 
   @Test
-  void settingsOfTheCallersTransaction_stayAsTheyWere() throws SQLException {
+  void lookup_restoresCallersSettings() throws SQLException {
     UUID work = WorkRows.of(database, SEND).in(TENANT).write();
     try (Connection connection = database.runtime().getConnection();
         var statement = connection.createStatement()) {
@@ -66,7 +66,7 @@ class LookupSqlTest {
     }
   }
 
-  /** Returns how many pages of tables and indexes that reads. */
+  /** Returns the number of table and index pages read. */
   private long find(Connection connection, UUID work) throws SQLException {
     long before = pages(connection);
     assertThat(LookupSql.find(connection, ScopeKey.of(TENANT), work.toString(), SEND.name()))

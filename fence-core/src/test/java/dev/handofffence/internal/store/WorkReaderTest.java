@@ -10,7 +10,7 @@ import dev.handofffence.WorkContract;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Payloads are read by the version and the format that they were accepted with, or not at all. */
+/** Payloads are decoded only with the version and format that they were enqueued with. */
 class WorkReaderTest {
 
   private static final WorkContract<Integer, Void> CONTRACT =
@@ -38,9 +38,9 @@ class WorkReaderTest {
     assertUnreadable(CONTRACT, "1", "text", "seven");
   }
 
-  /** An executor would fail over it, perhaps after it has sent something. */
+  /** A null payload could fail an executor after it has sent its request. */
   @Test
-  @SuppressWarnings("NullAway") // as an application without null checks returns it
+  @SuppressWarnings("NullAway") // simulates an application without null checks
   void upgradeToNull_isRefused() {
     WorkContract<Integer, Void> careless =
         WorkContract.of("count", Integer.class, Void.class, ProviderSafety.IDEMPOTENT)
