@@ -179,8 +179,8 @@ public interface Worker extends AutoCloseable {
      * it in cron jobs, serverless functions and tests.
      *
      * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
-     * @param maxTime how long each of the three phases keeps starting calls: positive, at most 366
-     *     days. Calls in progress are awaited, so the run can take longer
+     * @param maxTime how long each of the three phases keeps starting calls: 1 ms to 366 days.
+     *     Calls in progress are awaited, so the run can take longer
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
      * @throws FenceException DUR100 if a value is out of range or no executor is registered
      */
@@ -192,8 +192,8 @@ public interface Worker extends AutoCloseable {
      * Runs due jobs like {@link #runOnce(int, Duration)}, and can be stopped early.
      *
      * @param maxJobs the maximum number of jobs to claim, and to reconcile: 1 to 10,000
-     * @param maxTime how long each of the three phases keeps starting calls: positive, at most 366
-     *     days. Calls in progress are awaited, so the run can take longer
+     * @param maxTime how long each of the three phases keeps starting calls: 1 ms to 366 days.
+     *     Calls in progress are awaited, so the run can take longer
      * @param cancellation stops claiming and cancels the tokens of running executors and
      *     reconcilers
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}

@@ -8,7 +8,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -115,7 +114,7 @@ class ContractTest {
     WorkContract<String, String> contract =
         WorkContract.of(
             "notes.unencodable",
-            PayloadCodecs.text(),
+            WorkerFixture.TEXT,
             new UndecodableText("text"),
             ProviderSafety.MANUAL_RESOLUTION);
     Worker.Builder worker = store.worker(contract, SENDS);
@@ -130,7 +129,7 @@ class ContractTest {
 
   private static void runWith(WorkContract<String, String> enqueued, PayloadCodec<String> payload) {
     WorkContract<String, String> deployed =
-        WorkContract.of(enqueued.name(), payload, PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
+        WorkContract.of(enqueued.name(), payload, WorkerFixture.TEXT, ProviderSafety.IDEMPOTENT);
     store.worker(deployed, SENDS).runOnce(8, Duration.ofMinutes(5));
   }
 

@@ -8,7 +8,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,7 +50,7 @@ class InterruptedTest {
         WorkContract.of(
             definition.name(),
             new InterruptedText(),
-            PayloadCodecs.text(),
+            WorkerFixture.TEXT,
             definition.providerSafety());
 
     UUID work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
@@ -75,12 +74,12 @@ class InterruptedTest {
 
     @Override
     public String format() {
-      return PayloadCodecs.text().format();
+      return WorkerFixture.TEXT.format();
     }
 
     @Override
     public byte[] encode(String value) throws Exception {
-      return PayloadCodecs.text().encode(value);
+      return WorkerFixture.TEXT.encode(value);
     }
 
     @Override

@@ -112,7 +112,7 @@ class ReconcilerTest {
     WorkContract<String, String> contract = reconciled();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
     UUID work = ambiguousJob(builder, contract);
-    assertDone(store.cancellation().cancel(Store.SCOPE, work));
+    assertDone(store.operator().cancel(about(Store.SCOPE, work), TICKET));
 
     builder.runOnce(100, Duration.ofMinutes(5));
 

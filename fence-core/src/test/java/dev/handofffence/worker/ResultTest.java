@@ -2,15 +2,11 @@ package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.PayloadCodec;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.queue.Request;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -34,22 +30,15 @@ class ResultTest {
 
   @Test
   void contractWithoutAResult_succeedsWithNone() {
-    WorkContract<String, Void> contract = contract("none", PayloadCodecs.none());
+    WorkContract<String, Void> contract = contract("none", Void.class);
 
     assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
-    assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
-  }
-
-  @Test
-  void resultOfTypeVoid_isNone() {
-    WorkContract<String, Void> contract = contract("void", PayloadCodecs.json(Void.class));
-
     assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");
   }
 
   @Test
   void missingResult_isAmbiguous() {
-    UUID work = run(contract("text", PayloadCodecs.text()), given -> WorkExit.succeeded(null));
+    UUID work = run(contract("text", String.class), given -> WorkExit.succeeded(null));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.history(work)).endsWith("suspended:result_missing");
@@ -59,22 +48,22 @@ class ResultTest {
   void oversizedResult_isAmbiguous() {
     UUID work =
         run(
-            contract("large", PayloadCodecs.text()),
-            given -> WorkExit.succeeded("x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1)));
+            contract("large", String.class),
+            given -> WorkExit.succeeded("x".repeat(1024 * 1024 + 1)));
 
     assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
     assertThat(store.history(work)).endsWith("suspended:result_too_large");
   }
 
-  private static <R> WorkContract<String, R> contract(String name, PayloadCodec<R> result) {
+  private static <R> WorkContract<String, R> contract(String name, Class<R> result) {
     return WorkContract.of(
-        "results." + name, PayloadCodecs.text(), result, ProviderSafety.MANUAL_RESOLUTION);
+        "results." + name, String.class, result, ProviderSafety.MANUAL_RESOLUTION);
   }
 
   private static <R> UUID run(WorkContract<String, R> contract, Body<String, R> executor) {
     Worker.Builder worker = store.builder().register(Body.executor(contract, executor));
     String key = UUID.randomUUID().toString();
-    UUID work = store.enqueue(new Request(Store.SCOPE, contract.request(key, "a note")));
+    UUID work = store.queue().enqueueAndCommit(contract.request(key, "a note")).workId();
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }

@@ -14,7 +14,6 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.testing.PostgresServer;
 import java.time.Duration;
 import java.util.List;
@@ -60,16 +59,14 @@ class StoppedRunTest {
 
   @Test
   void otherEpoch_doesNothing() {
-    StoreIdentity other = StoreIdentity.of(store.identity().storeId(), UUID.randomUUID());
-
-    assertStopped(store.builder(other), Problem.EPOCH_MISMATCH);
+    assertStopped(
+        store.builder(store.identity().storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
   }
 
   @Test
   void otherStore_doesNothing() {
-    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
-
-    assertStopped(store.builder(other), Problem.STORE_MISMATCH);
+    assertStopped(
+        store.builder(UUID.randomUUID(), store.identity().epoch()), Problem.STORE_MISMATCH);
   }
 
   @Test

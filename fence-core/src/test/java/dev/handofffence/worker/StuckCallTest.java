@@ -12,10 +12,9 @@ import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.thread.Threads;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +54,7 @@ class StuckCallTest {
   void stuckCodec_doesNotBlockOtherJobs() {
     WorkContract<String, String> definition =
         WorkContract.of(
-            "notes.hang", new HangingText(), PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
+            "notes.hang", new HangingText(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
     Worker.Builder builder = store.worker(definition, WorkerFixture.succeeding());
     try (Worker worker = WorkerFixture.quick(builder).start()) {
@@ -156,7 +155,7 @@ class StuckCallTest {
   void threadPoolAndLoggingFailure_leakNoSlot() {
     WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     List<UUID> jobs = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
-    Executor threads = Threads.pool("test");
+    Executor threads = task -> new Thread(task).start();
     Worker.Builder builder =
         store
             .worker(definition, WorkerFixture.succeeding())
@@ -292,7 +291,8 @@ class StuckCallTest {
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
       if (calls.getAndIncrement() == 0) {
-        Threads.await(mayReturn, Duration.ofMinutes(5)); // ignores interrupts
+        Background.run(() -> WorkerFixture.until(() -> mayReturn.getCount() == 0))
+            .join(); // ignores interrupts
       }
       notified.add(work.id());
     }
@@ -337,12 +337,12 @@ class StuckCallTest {
 
     @Override
     public String format() {
-      return PayloadCodecs.text().format();
+      return WorkerFixture.TEXT.format();
     }
 
     @Override
     public byte[] encode(String value) throws Exception {
-      return PayloadCodecs.text().encode(value);
+      return WorkerFixture.TEXT.encode(value);
     }
 
     @Override
@@ -350,7 +350,7 @@ class StuckCallTest {
       if (calls.getAndIncrement() == 0) {
         mayReturn.await();
       }
-      return PayloadCodecs.text().decode(bytes);
+      return WorkerFixture.TEXT.decode(bytes);
     }
   }
 

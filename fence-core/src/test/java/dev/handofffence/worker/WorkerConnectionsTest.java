@@ -20,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,11 +29,16 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class WorkerConnectionsTest {
 
-  private final Store store = new Store();
+  private static Store store;
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
-  @AfterEach
-  void close() {
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
     store.close();
   }
 

@@ -1,6 +1,7 @@
 package dev.handofffence.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.PayloadCodec;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
@@ -20,6 +21,9 @@ final class WorkerFixture {
 
   /** A poll interval longer than any test. */
   static final Duration NEVER = Duration.ofHours(1);
+
+  /** The built-in codec for strings. */
+  static final PayloadCodec<String> TEXT = keyed().payloadCodec();
 
   private WorkerFixture() {}
 

@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -179,7 +177,7 @@ class WorkerHealthTest {
     UUID next = UUID.randomUUID();
     Worker.Builder fresh =
         store
-            .builder(StoreIdentity.of(store.identity().storeId(), next))
+            .builder(store.identity().storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(old).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
@@ -188,7 +186,7 @@ class WorkerHealthTest {
 
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.EPOCH_MISMATCH);
-      UUID work = enqueueIn(next);
+      UUID work = enqueueInActiveEpoch();
       try (Worker successor = WorkerFixture.quick(fresh).start()) {
         WorkerFixture.untilSucceeded(store, work);
         assertThat(successor.health().isHealthy()).isTrue();
@@ -203,7 +201,7 @@ class WorkerHealthTest {
     UUID next = UUID.randomUUID();
     Worker.Builder builder =
         store
-            .builder(StoreIdentity.of(store.identity().storeId(), next))
+            .builder(store.identity().storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
@@ -211,15 +209,16 @@ class WorkerHealthTest {
       rotateTo(next);
 
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      WorkerFixture.untilSucceeded(store, enqueueIn(next));
+      WorkerFixture.untilSucceeded(store, enqueueInActiveEpoch());
     }
   }
 
   @Test
   void workerOfAnotherStore_isIncompatible() {
-    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
     Worker.Builder builder =
-        store.builder(other).register(Body.executor(contract, WorkerFixture.succeeding()));
+        store
+            .builder(UUID.randomUUID(), store.identity().epoch())
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.STORE_MISMATCH);
@@ -230,9 +229,10 @@ class WorkerHealthTest {
   /** The state must not fall back to NOT_STARTED between heartbeats. */
   @Test
   void workerOfAnotherStore_staysIncompatible() {
-    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
     Worker.Builder builder =
-        store.builder(other).register(Body.executor(contract, WorkerFixture.succeeding()));
+        store
+            .builder(UUID.randomUUID(), store.identity().epoch())
+            .register(Body.executor(contract, WorkerFixture.succeeding()));
     AtomicInteger inARow = new AtomicInteger();
     try (Worker worker = builder.start()) {
       WorkerFixture.until(
@@ -259,11 +259,10 @@ class WorkerHealthTest {
     return store.database.queryValue("SELECT heartbeat_at FROM durable.worker");
   }
 
-  private UUID enqueueIn(UUID epoch) {
-    StoreIdentity identity = StoreIdentity.of(store.identity().storeId(), epoch);
-    Enqueuer enqueuer =
-        new Enqueuer(identity, store.database.runtime(), EnqueueLimits.standard(), true);
-    return enqueuer.enqueue(Store.request(contract, Store.SCOPE)).orElseThrow().workId();
+  private UUID enqueueInActiveEpoch() {
+    return WorkQueue.of(store.database.runtime())
+        .enqueueAndCommit(Store.request(contract))
+        .workId();
   }
 
   private void rotateTo(UUID next) {

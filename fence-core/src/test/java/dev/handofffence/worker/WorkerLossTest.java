@@ -116,8 +116,7 @@ class WorkerLossTest {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.quick(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-        WireFault discovery =
-            proxy.cut(WirePoint.before(sql -> sql.contains("recursive \"lane\"")));
+        WireFault discovery = proxy.cut(WirePoint.before(sql -> sql.contains("with recursive")));
         WireFault heartbeat = proxy.cut(WirePoint.after("LISTEN durable_work"));
         WorkerFixture.until(() -> discovery.isReached() && heartbeat.isReached());
 
@@ -135,7 +134,7 @@ class WorkerLossTest {
       try (Worker worker = WorkerFixture.quick(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
         try (WireFault silence =
-            proxy.hold(WirePoint.after(sql -> sql.contains("recursive \"lane\"")))) {
+            proxy.hold(WirePoint.after(sql -> sql.contains("with recursive")))) {
           silence.awaitReached();
           WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         }

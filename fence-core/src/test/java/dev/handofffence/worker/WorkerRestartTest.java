@@ -14,9 +14,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.queue.Enqueuer;
-import dev.handofffence.internal.queue.Request;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -32,10 +29,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Proof 32: no job is lost or duplicated when the server crashes and restarts under load. */
+@Tag("slow")
 @Timeout(300)
 class WorkerRestartTest {
 
@@ -105,21 +104,19 @@ class WorkerRestartTest {
 
   /** Retries each enqueue until it succeeds, as an application would. */
   private void enqueueAll() {
-    Enqueuer enqueuer =
-        new Enqueuer(database.store(), database.runtime(), EnqueueLimits.standard(), true);
+    WorkQueue queue = WorkQueue.of(database.runtime());
     List<Integer> left = new ArrayList<>(IntStream.range(0, JOBS).boxed().toList());
     while (!left.isEmpty()) {
       try {
-        enqueuer.enqueue(request(left.get(0))).orElseThrow();
+        int number = left.get(0);
+        queue
+            .scope("tenant-" + number % 5)
+            .enqueueAndCommit(SEND.request("key-" + number, "a note"));
         left.remove(0);
       } catch (FenceException | DataAccessException e) {
         LockSupport.parkNanos(10_000_000); // the server is down
       }
     }
-  }
-
-  private static Request request(int number) {
-    return new Request("tenant-" + number % 5, SEND.request("key-" + number, "a note"));
   }
 
   private Worker.Builder newWorker() {

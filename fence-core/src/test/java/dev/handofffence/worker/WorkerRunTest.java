@@ -9,7 +9,8 @@ import dev.handofffence.fixture.Store;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,11 +18,16 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class WorkerRunTest {
 
-  private final Store store = new Store();
+  private static Store store;
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
-  @AfterEach
-  void close() {
+  @BeforeAll
+  static void open() {
+    store = new Store();
+  }
+
+  @AfterAll
+  static void close() {
     store.close();
   }
 

@@ -7,7 +7,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.queue.Enqueued;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -73,8 +72,7 @@ class WorkerWakeTest {
         Connection caller = store.database.runtime().getConnection()) {
       WorkerFixture.untilIdle(store);
       caller.setAutoCommit(false);
-      Enqueued enqueued =
-          store.enqueuer().enqueue(caller, Store.request(contract, Store.SCOPE)).orElseThrow();
+      var enqueued = store.queue().in(caller).enqueue(Store.request(contract));
       caller.commit();
 
       WorkerFixture.untilSucceeded(store, enqueued.workId());

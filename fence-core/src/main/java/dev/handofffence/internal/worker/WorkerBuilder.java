@@ -145,7 +145,7 @@ public final class WorkerBuilder implements Worker.Builder {
   @Override
   public RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation) {
     Arguments.between("maxJobs", maxJobs, 1, 10_000);
-    Arguments.between("maxTime", maxTime, Duration.ofNanos(1), Duration.ofDays(366));
+    Arguments.between("maxTime", maxTime, Duration.ofMillis(1), Duration.ofDays(366));
     Objects.requireNonNull(cancellation, "cancellation");
     return singleRun().run(maxJobs, maxTime, cancellation);
   }

@@ -1,4 +1,4 @@
-package dev.handofffence.log;
+package dev.handofffence.worker;
 
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,15 +19,11 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
-import dev.handofffence.worker.Worker;
-import dev.handofffence.worker.WorkerHealth;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -52,7 +48,7 @@ class SecretsTest {
 
   private static final String MARKER = "hush";
   private static final String SCOPE = "hush-tenant";
-  private static final WorkContract<String, String> SEND = definition(PayloadCodecs.text());
+  private static final WorkContract<String, String> SEND = definition(WorkerFixture.TEXT);
 
   private final DurableDatabase database = DurableDatabase.create();
   private final CapturedLog log = CapturedLog.start();
@@ -97,7 +93,7 @@ class SecretsTest {
   void resultThatCannotBeEncoded_isNotShown() {
     WorkContract<String, String> contract =
         WorkContract.of(
-            "notes.send", PayloadCodecs.text(), new FailingCodec(), ProviderSafety.PROVIDER_KEYED);
+            "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED);
     run(contract, sending("hush result"), Runnable::run);
 
     assertLogged("result_unencodable, java.lang.IllegalArgumentException");
@@ -193,7 +189,7 @@ class SecretsTest {
     assertSilent(() -> AuditInfo.reason("hush").actor(long201));
     assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertSilent(() -> WorkFilter.byKey("hush/hush"));
-    assertSilent(() -> definition("hush hush", PayloadCodecs.text()));
+    assertSilent(() -> definition("hush hush", WorkerFixture.TEXT));
     assertSilent(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
     assertSilent(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
@@ -249,7 +245,7 @@ class SecretsTest {
   }
 
   private Worker.Builder builder(DataSource runtime) {
-    StoreIdentity store = database.store();
+    var store = database.store();
     return Worker.builder(
             WorkQueue.builder(runtime).storeId(store.storeId()).epoch(store.epoch()).build())
         .dispatcher(database.dispatcher());
@@ -261,7 +257,7 @@ class SecretsTest {
 
   private static WorkContract<String, String> definition(
       String name, PayloadCodec<String> payload) {
-    return WorkContract.of(name, payload, PayloadCodecs.text(), ProviderSafety.PROVIDER_KEYED);
+    return WorkContract.of(name, payload, WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
   }
 
   /** Includes its input in error messages, as many parsers do. */

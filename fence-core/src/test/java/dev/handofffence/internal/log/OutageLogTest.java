@@ -1,8 +1,7 @@
-package dev.handofffence.log;
+package dev.handofffence.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.log.OutageLog;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.worker;
+package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,6 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
