@@ -114,7 +114,7 @@ class ConsoleTest {
 
   @Test
   void command_passesTheCsrfFilterAndRecordsTheActor() {
-    UUID work = accept("order-1");
+    UUID work = enqueue("order-1");
     HttpResponse<String> page = get("anna", "/work/" + work);
     assertThat(page.body()).contains("href=\"" + BASE + "/console.css\"");
     Map<String, String> form = form(page);
@@ -195,7 +195,7 @@ class ConsoleTest {
         .fix();
   }
 
-  private static UUID accept(String key) {
+  private static UUID enqueue(String key) {
     return application
         .getBean(WorkQueue.class)
         .enqueueAndCommit(Ping.CONTRACT.request(key, "a note"))
@@ -226,9 +226,9 @@ class ConsoleTest {
   private HttpResponse<String> send(HttpRequest.Builder request, String user, String path) {
     String port = application.getEnvironment().getProperty("local.server.port");
     if (!user.equals(ANONYMOUS)) {
-      String login =
+      String credentials =
           Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
-      request.header("Authorization", "Basic " + login);
+      request.header("Authorization", "Basic " + credentials);
     }
     try {
       return browser.send(

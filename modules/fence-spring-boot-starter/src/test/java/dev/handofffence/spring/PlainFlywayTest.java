@@ -20,7 +20,7 @@ class PlainFlywayTest {
     Flyway.configure()
         .dataSource(
             PostgresServer.shared()
-                .dataSource(database.name(), database.login(), TestDatabase.PASSWORD))
+                .dataSource(database.name(), database.username(), TestDatabase.PASSWORD))
         .locations("classpath:durable/migration")
         .load()
         .migrate();

@@ -21,7 +21,7 @@ final class SmallContext {
     @Bean
     DataSource dataSource(TestDatabase database) {
       return PostgresServer.shared()
-          .dataSource(database.name(), database.login(), TestDatabase.PASSWORD);
+          .dataSource(database.name(), database.username(), TestDatabase.PASSWORD);
     }
 
     @Bean

@@ -20,12 +20,12 @@ record TestDatabase(String name) {
 
   static TestDatabase create() {
     TestDatabase database = new TestDatabase(PostgresServer.shared().createDatabase());
-    database.createRole(database.login());
-    database.execute("alter database " + database.name + " owner to " + database.login());
+    database.createRole(database.username());
+    database.execute("alter database " + database.name + " owner to " + database.username());
     return database;
   }
 
-  String login() {
+  String username() {
     return "fence_spring_app";
   }
 
@@ -58,7 +58,7 @@ record TestDatabase(String name) {
         new ArrayList<>(
             List.of(
                 "--spring.datasource.url=" + PostgresServer.shared().jdbcUrl(name),
-                "--spring.datasource.username=" + login(),
+                "--spring.datasource.username=" + username(),
                 "--spring.datasource.password=" + PASSWORD,
                 "--spring.main.banner-mode=off",
                 "--spring.autoconfigure.exclude=" + String.join(",", SECURITY),

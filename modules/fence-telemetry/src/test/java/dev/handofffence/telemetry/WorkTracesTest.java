@@ -30,7 +30,7 @@ class WorkTracesTest {
           .build();
 
   /** Enqueues within an application span and returns the job's headers. */
-  private Map<String, String> accept(WorkTraces traces) {
+  private Map<String, String> enqueue(WorkTraces traces) {
     Span checkout = telemetry.getTracer("shop").spanBuilder("checkout").startSpan();
     try (Scope current = checkout.makeCurrent()) {
       assertThat(current).isNotNull();
@@ -63,7 +63,7 @@ class WorkTracesTest {
   @Test
   void attempt_hasALinkToItsRequest() {
     WorkTraces traces = WorkTraces.linked(telemetry);
-    run(traces, 1, "", accept(traces));
+    run(traces, 1, "", enqueue(traces));
     SpanData send = span("send charge-card");
     SpanData process = span("process charge-card");
     assertThat(send.getParentSpanId()).isEqualTo(span("checkout").getSpanId());
@@ -76,7 +76,7 @@ class WorkTracesTest {
   @Test
   void firstAttempt_continuesTheTraceIfConfigured() {
     WorkTraces traces = WorkTraces.continued(telemetry);
-    Map<String, String> headers = accept(traces);
+    Map<String, String> headers = enqueue(traces);
     run(traces, 1, "provider_503", headers);
     SpanData send = span("send charge-card");
     assertThat(span("process charge-card").getParentSpanId()).isEqualTo(send.getSpanId());
