@@ -3,10 +3,9 @@ package dev.handofffence.handoff;
 import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.CancellationToken;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CapturedLog;
-import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.handoff.Invocation;
+import dev.handofffence.fixture.PermittedWork;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,18 +57,11 @@ class CallersSettingsTest extends HandoffFixture {
   }
 
   private String logOfTwoHandoffs() throws Exception {
-    FenceSettings queue = FenceSettings.anyEndpoint();
+    WorkQueue queue = PermittedWork.queue(database).build();
     try (CapturedLog log = CapturedLog.start()) {
       for (int call = 0; call < 2; call++) {
-        Invocation invocation = work.invocation(database.store(), queue);
-        invocation
-            .run(
-                () ->
-                    invocation
-                        .fence()
-                        .execute(
-                            caller.connection(), (tx, token) -> true, CancellationToken.none()))
-            .orElseThrow();
+        work = PermittedWork.create(database, queue);
+        hand((tx, token) -> true).orElseThrow();
       }
       return log.text();
     }

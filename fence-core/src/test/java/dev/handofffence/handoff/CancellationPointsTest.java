@@ -12,9 +12,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.PermittedWork.Row;
 import dev.handofffence.testing.WireFault;
@@ -254,11 +252,6 @@ class CancellationPointsTest extends HandoffFixture {
     }
     source.cancel();
     return true;
-  }
-
-  private void useProxy(WireProxy proxy) throws SQLException {
-    caller.close();
-    caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
   }
 
   private OperationResult<HandoffResult> handWithoutReachingTheCallback(CancellationToken token)

@@ -8,22 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.HandoffNotCommittedException;
+import dev.handofffence.HandoffResult;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
-import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.store.TransactionId;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -34,22 +30,16 @@ import org.junit.jupiter.api.Test;
 class CommitOutcomeUnknownTest extends HandoffFixture {
 
   private final List<String> sent = new ArrayList<>();
-  private TransactionOutcomes outcomes;
-  private WireProxy proxy;
-  private volatile TransactionId transaction;
 
-  @BeforeAll
-  void findTheStore() {
-    outcomes = new StoreTransactionOutcomes(database.runtime(), database.store());
-  }
+  private WireProxy proxy;
+  private final List<HandoffResult> handoffs = new CopyOnWriteArrayList<>();
 
   @BeforeEach
   void callThroughAProxy() throws SQLException {
     sent.clear();
-    transaction = TransactionOutcomesTest.unknownTransaction(database.store(), 0); // none yet
-    caller.close();
+    handoffs.clear();
     proxy = database.proxy();
-    caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
+    useProxy(proxy);
   }
 
   @AfterEach
@@ -70,7 +60,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
 
     await()
         .atMost(Duration.ofMinutes(5))
-        .until(() -> outcomes.outcomeOf(transaction) == TransactionOutcome.ABORTED);
+        .until(() -> outcomeOf(handoffs.get(0)) == TransactionOutcome.ABORTED);
     assertThat(sent).isEmpty();
     assertThat(application.isRecorded("cut before")).isFalse();
   }
@@ -80,7 +70,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     proxy.cut(after("COMMIT"));
     assertThatThrownBy(() -> send("cut after")).isInstanceOf(SQLException.class);
 
-    assertThat(outcomes.outcomeOf(transaction)).isEqualTo(TransactionOutcome.COMMITTED);
+    assertThat(outcomeOf(handoffs.get(0))).isEqualTo(TransactionOutcome.COMMITTED);
     assertThat(sent).isEmpty();
     assertThat(application.isRecorded("cut after")).isTrue();
   }
@@ -98,14 +88,14 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
       assertThatThrownBy(call::result).isInstanceOf(SQLException.class);
 
       assertThat(application.isRecorded("committing")).isFalse();
-      assertThatThrownBy(() -> outcomes.requireCommitted(transaction))
+      assertThatThrownBy(() -> work.fence().requireCommitted(handoffs.get(0)))
           .isInstanceOfSatisfying(
               HandoffNotCommittedException.class,
               e -> assertThat(e.outcome()).isEqualTo(TransactionOutcome.IN_PROGRESS));
       rival.commit();
       await()
           .atMost(Duration.ofMinutes(5))
-          .until(() -> outcomes.outcomeOf(transaction) == TransactionOutcome.COMMITTED);
+          .until(() -> outcomeOf(handoffs.get(0)) == TransactionOutcome.COMMITTED);
     }
     assertThat(application.isRecorded("committing")).isTrue();
     assertThat(sent).isEmpty();
@@ -117,7 +107,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     try (WireFault commit = proxy.hold(before("COMMIT"))) {
       var call = Background.start(() -> send("on its way"));
       commit.awaitReached();
-      assertThat(outcomes.outcomeOf(transaction)).isEqualTo(TransactionOutcome.IN_PROGRESS);
+      assertThat(outcomeOf(handoffs.get(0))).isEqualTo(TransactionOutcome.IN_PROGRESS);
       assertThat(sent).isEmpty();
       commit.release();
       call.result();
@@ -127,9 +117,9 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
 
   /** As an application does it: hand off, commit, make sure, and only then call the provider. */
   private boolean send(String operation) throws Exception {
-    transaction = transactionOf(hand((tx, token) -> record(tx, operation)));
+    handoffs.add(hand((tx, token) -> record(tx, operation)).orElseThrow());
     caller.commit();
-    outcomes.requireCommitted(transaction);
+    work.fence().requireCommitted(handoffs.get(0));
     return sent.add(operation);
   }
 

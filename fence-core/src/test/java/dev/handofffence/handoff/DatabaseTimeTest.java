@@ -12,6 +12,7 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.PermittedWork.Row;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,12 @@ class DatabaseTimeTest extends HandoffFixture {
   @BeforeAll
   void stopTheClock() {
     clock = DatabaseClock.stop(database);
+  }
+
+  /** The next test's job must be due in real time for its worker to claim it. */
+  @AfterEach
+  void resetTheClock() {
+    database.execute("UPDATE public.stopped_clock SET now = statement_timestamp()");
   }
 
   @Test

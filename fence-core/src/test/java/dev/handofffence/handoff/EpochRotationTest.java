@@ -13,7 +13,6 @@ import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.store.WorkStore;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -109,8 +108,7 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   private UUID rotate() {
-    return WorkStore.of(database.owner())
-        .rotateEpoch("deployer", "restored", Duration.ofMinutes(5));
+    return WorkStore.of(database.owner()).rotateEpoch("deployer", "restored");
   }
 
   private UUID epoch() {

@@ -66,7 +66,7 @@ class ExecuteListenerTest extends HandoffFixture {
             callback -> assertThat(callback).contains("app.ledger"),
             exit -> assertThat(exit).contains("RELEASE SAVEPOINT durable_op"));
     assertThat(backends).containsOnly(caller.backend());
-    assertThat(binds).contains(work.claim().workId());
+    assertThat(binds).contains(work.id());
     assertThat(data).containsOnly("t-1");
     assertThat(application.isRecorded("seen")).isTrue();
   }
@@ -116,7 +116,7 @@ class ExecuteListenerTest extends HandoffFixture {
   @MethodSource("interferingListeners")
   void interferingListener_doesNotChangeTheDecision(ExecuteListener listener) throws Exception {
     for (boolean approve : List.of(false, true)) {
-      String operation = work.claim().workId() + " " + approve;
+      String operation = work.id() + " " + approve;
       var result =
           execute(with(listener), (tx, token) -> record(caller.connection(), operation) && approve);
 

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ConnectionHandoffCallback;
+import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
+import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.RowLocks;
-import dev.handofffence.internal.handoff.HandoffDecision;
-import dev.handofffence.internal.store.TransactionId;
+import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -26,28 +27,28 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
  * A database for the class; for each test a permitted Work and a caller with an open transaction.
  */
 @TestInstance(Lifecycle.PER_CLASS)
-abstract class HandoffFixture {
+public abstract class HandoffFixture {
 
-  DurableDatabase database;
-  ApplicationSchema application;
+  protected DurableDatabase database;
+  protected ApplicationSchema application;
   RowLocks locks;
-  PermittedWork work;
-  CallerSession caller;
+  protected PermittedWork work;
+  protected CallerSession caller;
 
   @BeforeAll
-  void createDatabase() {
+  protected void createDatabase() {
     database = DurableDatabase.create();
     application = ApplicationSchema.create(database);
     locks = new RowLocks(database);
   }
 
   @AfterAll
-  void dropDatabase() {
+  protected void dropDatabase() {
     database.close();
   }
 
   @BeforeEach
-  void openTransaction() throws SQLException {
+  protected void openTransaction() throws SQLException {
     work = PermittedWork.create(database);
     caller = CallerSession.open(database);
     // A wait that a test does not expect fails it instead of hanging.
@@ -56,8 +57,23 @@ abstract class HandoffFixture {
   }
 
   @AfterEach
-  void closeTransaction() throws SQLException {
+  protected void closeTransaction() throws SQLException {
     caller.close();
+    finishJobs();
+  }
+
+  /** Stops the workers and deletes the dispatch rows, which the test may have corrupted. */
+  void finishJobs() {
+    PermittedWork.finishAll(database);
+    database.unchecked("DELETE FROM durable.dispatch");
+  }
+
+  /** Reconnects the caller through a proxy and starts a job whose queue allows that endpoint. */
+  void useProxy(WireProxy proxy) throws SQLException {
+    caller.close();
+    caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
+    String url = caller.connection().getMetaData().getURL();
+    work = PermittedWork.create(database, PermittedWork.queue(database).allowEndpoint(url).build());
   }
 
   /** One call of the fence in the caller's transaction, inside a live invocation. */
@@ -71,9 +87,15 @@ abstract class HandoffFixture {
     return work.run(fence -> fence.execute(caller.connection(), callback, token));
   }
 
-  /** Returns the transaction that has to commit for a prepared handoff to count. */
-  static TransactionId transactionOf(OperationResult<HandoffResult> handoff) {
-    return ((HandoffDecision) handoff.orElseThrow()).transactionId();
+  /** Returns the outcome that {@code requireCommitted} reports for a handoff of the current job. */
+  TransactionOutcome outcomeOf(HandoffResult handoff) {
+    try {
+      work.fence().requireCommitted(handoff);
+      return TransactionOutcome.COMMITTED;
+    } catch (HandoffNotCommittedException e) {
+      assertThat(e.outcome()).isNotEqualTo(TransactionOutcome.COMMITTED);
+      return e.outcome();
+    }
   }
 
   /** A call that ends before its callback. */
@@ -85,7 +107,7 @@ abstract class HandoffFixture {
   }
 
   /** Both savepoints of the call are released, and the transaction goes on. */
-  void assertSavepointsReleased() throws SQLException {
+  protected void assertSavepointsReleased() throws SQLException {
     for (String savepoint : new String[] {"durable_op", "durable_cb"}) {
       caller.execute("SAVEPOINT probe");
       assertThatThrownBy(() -> caller.execute("RELEASE SAVEPOINT " + savepoint))
@@ -104,7 +126,7 @@ abstract class HandoffFixture {
   }
 
   /** All rows of the Work, its scope and the epoch are locked. */
-  void assertAllLocked() {
+  protected void assertAllLocked() {
     assertThat(locks.lockedRowsOf(work)).containsExactly(PermittedWork.Row.values());
     assertThat(locks.epochIsLocked()).isTrue();
     assertThat(locks.scopeIsLocked(work)).isTrue();

@@ -7,14 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.handofffence.CancellationSource;
-import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.HandoffViolationException;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
+import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.PermittedWork.Row;
 import dev.handofffence.fixture.RowLocks;
-import dev.handofffence.internal.handoff.Invocation;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,8 +36,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     OperationResult<HandoffResult> result = hand((tx, token) -> record(tx, "true"));
 
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
-    assertThat(transactionOf(result).value())
-        .isEqualTo(Long.parseLong(caller.queryValue("SELECT pg_current_xact_id()")));
+    assertThat(outcomeOf(result.orElseThrow())).isEqualTo(TransactionOutcome.IN_PROGRESS);
     assertAllLocked();
     assertSettled();
     assertThat(application.isRecorded("true")).isFalse();
@@ -103,28 +101,6 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertThat(result).isEqualTo(OperationResult.failure(Problem.LEASE_EXPIRED));
     assertAllLocked();
     assertOnlyTheMarkerIsLeftOf("late");
-  }
-
-  @Test
-  void invocationThatEndsDuringTheCallback_isALateRefusal() throws Exception {
-    mark(caller.connection(), "ended");
-    Invocation invocation = work.invocation();
-    OperationResult<HandoffResult> result =
-        invocation.run(
-            () ->
-                invocation
-                    .fence()
-                    .execute(
-                        caller.connection(),
-                        (tx, token) -> {
-                          invocation.end();
-                          return record(tx, "ended");
-                        },
-                        CancellationToken.none()));
-
-    assertThat(result).isEqualTo(OperationResult.failure(Problem.NO_LIVE_INVOCATION));
-    assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf("ended");
   }
 
   static Stream<Throwable> throwables() {

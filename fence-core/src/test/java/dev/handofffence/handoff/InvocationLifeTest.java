@@ -1,24 +1,17 @@
 package dev.handofffence.handoff;
 
+import static dev.handofffence.handoff.InactiveFence.assertDead;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
-import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.internal.handoff.HandoffDecision;
-import dev.handofffence.internal.handoff.Invocation;
-import java.lang.reflect.Proxy;
-import java.sql.Connection;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.jooq.ConnectionProvider;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DefaultConfiguration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,14 +21,9 @@ import org.junit.jupiter.api.Test;
 class InvocationLifeTest extends HandoffFixture {
 
   @Test
-  void fence_isDeadBeforeTheExecutorRuns() throws Exception {
-    assertDead(work.invocation().fence());
-  }
-
-  @Test
   void fence_isDeadAfterTheExecutorReturned_onEveryThread() throws Exception {
-    Invocation invocation = work.invocation();
-    HandoffFence retained = invocation.run(invocation::fence);
+    HandoffFence retained = work.fence();
+    work.finish();
 
     assertDead(retained);
     ExecutorService other = Executors.newSingleThreadExecutor();
@@ -54,51 +42,30 @@ class InvocationLifeTest extends HandoffFixture {
 
   @Test
   void fence_isDeadAfterTheExecutorThrew() throws Exception {
-    Invocation invocation = work.invocation();
-    assertThatThrownBy(
-            () ->
-                invocation.run(
-                    () -> {
-                      throw new IllegalArgumentException("executor");
-                    }))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertDead(invocation.fence());
-  }
-
-  @Test
-  void fence_isDeadOnceThePumpHasEndedTheInvocation() throws Exception {
-    Invocation invocation = work.invocation();
-    invocation.run(
+    work.finishAfter(
         () -> {
-          invocation.end();
-          assertDead(invocation.fence());
-          return true;
+          throw new IllegalArgumentException("executor");
         });
+
+    assertDead(work.fence());
   }
 
   @Test
   void fenceBorrowedFromAnEndedInvocation_isDead() throws Exception {
-    Invocation ended = work.invocation();
-    ended.run(() -> true);
-    PermittedWork.create(database)
-        .run(
-            own -> {
-              assertDead(ended.fence());
-              return true;
-            });
+    work.finish();
+
+    assertInactiveInAnotherExecutor(work.fence());
   }
 
   @Test
   void fenceBorrowedFromALiveInvocation_isDeadForTheBorrower() throws Exception {
-    Invocation lender = work.invocation();
-    lender.run(
-        () ->
-            PermittedWork.create(database)
-                .run(
-                    own -> {
-                      assertDead(lender.fence());
-                      return true;
-                    }));
+    assertInactiveInAnotherExecutor(work.fence());
+  }
+
+  private void assertInactiveInAnotherExecutor(HandoffFence fence) throws Exception {
+    FutureTask<Boolean> check = new FutureTask<>(() -> assertDead(fence), true);
+    PermittedWork.create(database).finishAfter(check);
+    check.get();
   }
 
   @Test
@@ -128,61 +95,13 @@ class InvocationLifeTest extends HandoffFixture {
    */
   @Test
   void fenceLentToAHelperThreadOfAnotherInvocation_worksForItsOwnWork() throws Exception {
-    Invocation lender = work.invocation();
-    HandoffResult result =
-        lender.run(
-            () ->
-                PermittedWork.create(database)
-                    .run(
-                        own ->
-                            Background.start(
-                                    () ->
-                                        lender
-                                            .fence()
-                                            .execute(
-                                                caller.connection(),
-                                                (tx, token) -> true,
-                                                CancellationToken.none()))
-                                .result()
-                                .orElseThrow()));
-    assertThat(result.handoffPrepared()).isTrue();
-    assertThat(((HandoffDecision) result).transactionId().workId())
-        .isEqualTo(work.claim().workId());
-  }
+    FutureTask<HandoffResult> call =
+        new FutureTask<>(
+            () -> Background.start(() -> hand((tx, token) -> true)).result().orElseThrow());
 
-  @Test
-  void invocation_runsOnce() throws Exception {
-    Invocation invocation = work.invocation();
-    invocation.run(() -> true);
-    assertThatThrownBy(() -> invocation.run(() -> true)).isInstanceOf(IllegalStateException.class);
-    assertDead(invocation.fence());
-  }
+    PermittedWork.create(database).finishAfter(call);
 
-  private static void assertDead(HandoffFence fence) throws Exception {
-    OperationResult<HandoffResult> dead = OperationResult.failure(Problem.NO_LIVE_INVOCATION);
-    assertThat(fence.execute(untouchable(Connection.class), (tx, t) -> fail(), none()))
-        .isEqualTo(dead);
-    DefaultConfiguration configuration = new DefaultConfiguration();
-    configuration.set(SQLDialect.POSTGRES).set(untouchable(ConnectionProvider.class));
-    assertThat(fence.execute(configuration, (tx, t) -> fail(), none())).isEqualTo(dead);
-  }
-
-  private static CancellationToken none() {
-    return CancellationToken.none();
-  }
-
-  private static boolean fail() {
-    throw new AssertionError("The callback must not run");
-  }
-
-  private static <T> T untouchable(Class<T> type) {
-    Object proxy =
-        Proxy.newProxyInstance(
-            type.getClassLoader(),
-            new Class<?>[] {type},
-            (self, method, arguments) -> {
-              throw new AssertionError("A dead fence called " + method.getName());
-            });
-    return type.cast(proxy);
+    assertThat(call.get().handoffPrepared()).isTrue();
+    assertAllLocked();
   }
 }

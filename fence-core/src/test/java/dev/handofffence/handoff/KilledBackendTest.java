@@ -10,9 +10,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork.Row;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
@@ -45,9 +43,8 @@ class KilledBackendTest extends HandoffFixture {
 
   @BeforeEach
   void callThroughAProxy() throws SQLException {
-    caller.close();
     proxy = database.proxy();
-    caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
+    useProxy(proxy);
     backend = caller.backend();
   }
 

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffNotCommittedException;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
-import dev.handofffence.internal.handoff.TransactionOutcomes;
-import dev.handofffence.internal.store.TransactionId;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -32,18 +31,23 @@ class LostHandoffTest {
 
   private static PostgresServer server;
   private static DurableDatabase database;
-  private static TransactionOutcomes outcomes;
+
+  private record Prepared(PermittedWork work, HandoffResult result, String transactionId) {
+    void requireCommitted() {
+      work.fence().requireCommitted(result);
+    }
+  }
 
   @BeforeAll
   static void startServer() {
     server = PostgresServer.startDurable();
     database = DurableDatabase.create(server);
     ApplicationSchema.create(database);
-    outcomes = new StoreTransactionOutcomes(database.runtime(), database.store());
   }
 
   @AfterAll
   static void stopServer() {
+    PermittedWork.shutDown(database);
     server.close();
   }
 
@@ -51,21 +55,22 @@ class LostHandoffTest {
   void lostHandoff_isNeverCommitted_andACommittedOneAlwaysIs() throws Exception {
     int takenOver = 0;
     flushOnlyAtCommit();
+    WorkQueue queue = WorkQueue.of(database.runtime());
     List<PermittedWork> works = new ArrayList<>();
     for (int i = 0; i < 2 * HANDOFFS * CRASHES; i++) {
-      works.add(PermittedWork.create(database));
+      works.add(PermittedWork.create(database, queue));
     }
     for (int crash = 0; crash < CRASHES; crash++) {
-      List<TransactionId> committed = handOff(take(works), true);
-      List<TransactionId> lost = handOff(take(works), false);
+      List<Prepared> committed = handOff(take(works), true);
+      List<Prepared> lost = handOff(take(works), false);
       server.restart();
       commitAsStrangers(4 * HANDOFFS);
 
-      assertThat(committed).allSatisfy(outcomes::requireCommitted);
-      for (TransactionId id : lost) {
-        assertThatThrownBy(() -> outcomes.requireCommitted(id))
+      assertThat(committed).allSatisfy(Prepared::requireCommitted);
+      for (Prepared handoff : lost) {
+        assertThatThrownBy(handoff::requireCommitted)
             .isInstanceOf(HandoffNotCommittedException.class);
-        takenOver += status(id).equals("committed") ? 1 : 0;
+        takenOver += status(handoff).equals("committed") ? 1 : 0;
       }
     }
     assertThat(takenOver).as("lost ids with which strangers committed").isPositive();
@@ -85,17 +90,18 @@ class LostHandoffTest {
   }
 
   /** Hands off once for each Work; the transactions that are not committed stay open. */
-  private static List<TransactionId> handOff(List<PermittedWork> works, boolean commits)
+  private static List<Prepared> handOff(List<PermittedWork> works, boolean commits)
       throws Exception {
-    List<TransactionId> ids = new ArrayList<>();
+    List<Prepared> ids = new ArrayList<>();
     for (PermittedWork work : works) {
       CallerSession caller = CallerSession.open(database);
-      ids.add(
-          HandoffFixture.transactionOf(
-              work.handOff(
+      HandoffResult result =
+          work.handOff(
                   caller.connection(),
                   (tx, token) -> ApplicationSchema.record(tx, work.scopeId()),
-                  CancellationToken.none())));
+                  CancellationToken.none())
+              .orElseThrow();
+      ids.add(new Prepared(work, result, caller.queryValue("SELECT pg_current_xact_id()")));
       if (commits) {
         caller.commit();
         caller.close();
@@ -117,9 +123,9 @@ class LostHandoffTest {
     }
   }
 
-  private static String status(TransactionId id) throws SQLException {
+  private static String status(Prepared handoff) throws SQLException {
     try (CallerSession stranger = CallerSession.open(database.superuser())) {
-      return stranger.queryValue("SELECT pg_xact_status('" + id.value() + "'::xid8)");
+      return stranger.queryValue("SELECT pg_xact_status('" + handoff.transactionId() + "'::xid8)");
     }
   }
 }

@@ -10,17 +10,16 @@ import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffViolationException;
 import dev.handofffence.Problem;
+import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.handoff.Invocation;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.EnumSet;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Test;
@@ -72,11 +71,9 @@ class NoLeakTest extends HandoffFixture {
     ENDPOINT_IS_WRONG(FenceException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        try (DurableDatabase other = DurableDatabase.create()) {
-          Invocation invocation =
-              test.work.invocation(
-                  test.database.store(), FenceSettings.of(other.runtime(), Set.of()));
-          invocation.run(() -> test.prepare(invocation.fence()));
+        try (DurableDatabase other = DurableDatabase.create();
+            CallerSession session = CallerSession.open(other)) {
+          test.work.handOff(session.connection(), (tx, token) -> true, CancellationToken.none());
         }
       }
     },
@@ -160,15 +157,11 @@ class NoLeakTest extends HandoffFixture {
   @Test
   void logLine_isAFixedText() throws Exception {
     caller.execute("SET synchronous_commit = off");
-    Invocation invocation = work.invocation(database.store(), FenceSettings.anyEndpoint());
+    work = PermittedWork.create(database, PermittedWork.queue(database).build());
     try (CapturedLog log = CapturedLog.start()) {
-      invocation.run(
-          () -> {
-            for (int call = 0; call < 31; call++) {
-              prepare(invocation.fence());
-            }
-            return true;
-          });
+      for (int call = 0; call < 31; call++) {
+        prepare(work.fence());
+      }
       assertThat(log.text()).contains("synchronous_commit off").contains("More than 30 handoffs");
       assertNothingLeaks(log.text());
     }
@@ -184,8 +177,8 @@ class NoLeakTest extends HandoffFixture {
     assertThat(said)
         .doesNotContain(
             work.scopeId(),
-            work.claim().workId().toString(),
-            work.claim().leaseOwner().toString(),
+            work.id().toString(),
+            work.read(Row.PERMIT, "lease_owner"),
             database.store().epoch().toString(),
             database.store().storeId().toString(),
             database.name(),

@@ -56,10 +56,11 @@ class RefusalOrderTest extends HandoffFixture {
   void rowThatMayBeSeenButNotLocked_isAnInconsistentSchemaAndNotAnAbsentRow(Row row)
       throws Exception {
     try (DurableDatabase damaged = DurableDatabase.create()) {
+      PermittedWork hidden = PermittedWork.create(damaged);
       damaged.execute(
           "DROP POLICY scope_isolation ON %1$s; CREATE POLICY seen ON %1$s FOR SELECT USING (true)"
               .formatted(row.table()));
-      PermittedWork hidden = PermittedWork.create(damaged);
+
       try (CallerSession session = CallerSession.open(damaged)) {
         OperationResult<HandoffResult> result =
             hidden.run(
@@ -83,5 +84,6 @@ class RefusalOrderTest extends HandoffFixture {
         .isEqualTo(OperationResult.failure(first.problem()));
     caller.connection().rollback();
     WrongFact.repair(database);
+    finishJobs();
   }
 }

@@ -49,7 +49,7 @@ class RestrictedRoleTest extends HandoffFixture {
         caller.connection(),
         (tx, token) -> {
           assertThat(caller.queryValue("SELECT string_agg(work_id::text, ' ') FROM durable.work"))
-              .isEqualTo(work.claim().workId().toString());
+              .isEqualTo(work.id().toString());
           assertThat(changeDispatchOf(work)).isEqualTo(1);
           assertThat(changeDispatchOf(others)).isZero();
           return true;

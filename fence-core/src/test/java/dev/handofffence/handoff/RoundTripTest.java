@@ -16,6 +16,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,11 @@ class RoundTripTest extends HandoffFixture {
   @BeforeAll
   void startProxy() {
     proxy = database.proxy();
+  }
+
+  @BeforeEach
+  void allowProxy() throws Exception {
+    useProxy(proxy);
   }
 
   @AfterAll

@@ -78,6 +78,6 @@ enum Transition {
         "SELECT set_config('durable.scopes', '"
             + work.scopes()
             + "', true); SELECT pg_advisory_xact_lock_shared(durable.epoch_lock_key()); "
-            + sql.formatted(work.key(), work.claim().scopeKey()));
+            + sql.formatted(work.key(), work.scopeKey()));
   }
 }

@@ -8,30 +8,25 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
-import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.PermittedWork.Row;
-import dev.handofffence.internal.handoff.Endpoint;
-import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.handoff.Invocation;
-import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.testing.WireProxy;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.util.EnumSet;
-import java.util.Set;
-import java.util.UUID;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.jooq.impl.DefaultConfiguration;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -167,33 +162,32 @@ class UsageErrorTest extends HandoffFixture {
 
   @Test
   void endpointThatIsNotConfigured_isRefusedAsAnException() throws Exception {
-    try (DurableDatabase other = DurableDatabase.create()) {
-      Invocation invocation =
-          work.invocation(database.store(), FenceSettings.of(other.runtime(), Set.of()));
+    try (WireProxy proxy = database.proxy()) {
+      caller.close();
+      caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
 
-      assertThatThrownBy(() -> runOn(invocation))
+      assertThatThrownBy(this::handWithoutReachingTheCallback)
           .isInstanceOfSatisfying(
               FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.STORE_MISMATCH))
           .hasMessageContaining("allowEndpoint");
+      assertNothingLocked();
+      assertStillUsable();
+      caller.close();
     }
-    assertNothingLocked();
-    assertStillUsable();
   }
 
   @Test
   void endpointOfTheRuntimesDataSource_isAccepted() throws Exception {
-    FenceSettings here = FenceSettings.of(database.runtime(), Set.of());
-
-    assertThat(runOn(work.invocation(database.store(), here)).isSuccess()).isTrue();
+    assertThat(hand((tx, token) -> true).isSuccess()).isTrue();
   }
 
   @Test
   void endpointThatWasAdded_isAccepted() throws Exception {
-    Set<Endpoint> pooler = Endpoint.of(caller.connection().getMetaData().getURL());
-    try (DurableDatabase other = DurableDatabase.create()) {
-      FenceSettings settings = FenceSettings.of(other.runtime(), pooler);
+    try (WireProxy pooler = database.proxy()) {
+      useProxy(pooler);
 
-      assertThat(runOn(work.invocation(database.store(), settings)).isSuccess()).isTrue();
+      assertThat(hand((tx, token) -> true).isSuccess()).isTrue();
+      caller.close();
     }
   }
 
@@ -202,20 +196,17 @@ class UsageErrorTest extends HandoffFixture {
   void transactionOnACopyOfTheStore_isRefused() throws Exception {
     try (DurableDatabase copy = DurableDatabase.create();
         CallerSession stray = CallerSession.open(copy)) {
-      Invocation invocation =
-          PermittedWork.create(copy)
-              .invocation(copy.store(), FenceSettings.of(database.runtime(), Set.of()));
+      for (String table :
+          List.of("epoch", "store", "contract", "scope", "work", "dispatch", "permit")) {
+        String rows = database.queryValue("SELECT json_agg(t) FROM durable." + table + " t");
+        copy.unchecked(
+            ("DELETE FROM durable.%1$s; INSERT INTO durable.%1$s OVERRIDING SYSTEM VALUE"
+                    + " SELECT * FROM json_populate_recordset(NULL::durable.%1$s, $$%2$s$$)")
+                .formatted(table, rows));
+      }
 
       assertThatThrownBy(
-              () ->
-                  invocation.run(
-                      () ->
-                          invocation
-                              .fence()
-                              .execute(
-                                  stray.connection(),
-                                  (tx, token) -> true,
-                                  CancellationToken.none())))
+              () -> work.handOff(stray.connection(), (tx, token) -> true, CancellationToken.none()))
           .isInstanceOfSatisfying(
               FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.STORE_MISMATCH));
     }
@@ -223,10 +214,10 @@ class UsageErrorTest extends HandoffFixture {
 
   @Test
   void anotherStore_isRefusedWithoutALock() throws Exception {
-    StoreIdentity other = new StoreIdentity(UUID.randomUUID(), database.store().epoch());
+    WrongFact.OTHER_STORE.apply(database, work);
     ApplicationSchema.mark(caller.connection(), "other store");
 
-    assertThat(runOn(work.invocation(other, FenceSettings.anyEndpoint())))
+    assertThat(handWithoutReachingTheCallback())
         .isEqualTo(OperationResult.failure(Problem.STORE_MISMATCH));
     assertNothingLocked();
     caller.commit();
@@ -243,12 +234,10 @@ class UsageErrorTest extends HandoffFixture {
         .isInstanceOf(CancellationException.class);
   }
 
-  private OperationResult<HandoffResult> runOn(Invocation invocation) throws Exception {
-    return invocation.run(
-        () ->
-            invocation
-                .fence()
-                .execute(caller.connection(), (tx, token) -> true, CancellationToken.none()));
+  @AfterEach
+  void restoreStoreId() throws Exception {
+    caller.close();
+    WrongFact.repair(database);
   }
 
   /** A rival holds every lock: a call that asks for one waits, and fails with 55P03 in the end. */

@@ -19,7 +19,6 @@ import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.dispatch.PartitionCursor;
-import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
 import dev.handofffence.internal.store.ScopeKey;
@@ -50,7 +49,7 @@ final class Library implements AutoCloseable {
   }
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
-  private static final FenceSettings FENCE = FenceSettings.anyEndpoint();
+
   private static final Instant FAR_AWAY = Instant.parse("2200-01-01T00:00:00Z");
 
   /** Leases and deadlines end when a history says so, not earlier. */
@@ -195,7 +194,7 @@ final class Library implements AutoCloseable {
 
   /** In a transaction that is rolled back. */
   private String handOff(Claim claim) throws Exception {
-    Invocation invocation = Invocations.prepare(claim, store.identity(), FENCE);
+    Invocation invocation = Invocations.prepare(claim, store.identity(), store.database);
     runtime.setAutoCommit(false);
     try {
       var result =

@@ -157,7 +157,6 @@ class CancelTest {
   @Test
   void cancel_waitsForAnOpenHandoff() throws Exception {
     PermittedWork permitted = PermittedWork.create(scene.store.database);
-    Claim claim = permitted.claim();
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       permitted.run(
           fence ->
@@ -166,15 +165,15 @@ class CancelTest {
                   (Connection transaction, dev.handofffence.CancellationToken token) -> true,
                   dev.handofffence.CancellationToken.none()));
       CompletableFuture<CommandResult> cancel =
-          Background.supply(() -> scene.cancel(claim.scope(), claim.workId()));
+          Background.supply(() -> scene.cancel(permitted.scopeId(), permitted.id()));
 
       Waits.untilBlockedBy(scene.store.database, application.backend());
       assertThat(cancel).isNotDone();
       application.commit();
 
       assertDone(cancel.get(300, TimeUnit.SECONDS));
-      assertThat(scene.store.state(claim.workId())).isEqualTo("leased");
-      assertThat(scene.store.isCancelRequested(claim.workId())).isTrue();
+      assertThat(scene.store.state(permitted.id())).isEqualTo("leased");
+      assertThat(scene.store.isCancelRequested(permitted.id())).isTrue();
     }
   }
 

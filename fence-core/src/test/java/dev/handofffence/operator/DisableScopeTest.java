@@ -170,7 +170,7 @@ class DisableScopeTest {
   @Test
   void openHandoff_isWaitedForAndThenNamed() throws Exception {
     PermittedWork permitted = PermittedWork.create(scene.store.database);
-    String busy = permitted.claim().scope();
+    String busy = permitted.scopeId();
     try (CallerSession application = CallerSession.open(scene.store.database)) {
       assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
 
@@ -216,7 +216,7 @@ class DisableScopeTest {
   @Test
   void tenantUnderConstantHandoffs_isDisabled() throws Exception {
     PermittedWork first = PermittedWork.create(scene.store.database);
-    String busy = first.claim().scope();
+    String busy = first.scopeId();
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger handoffs = new AtomicInteger();
     CountDownLatch underWay = new CountDownLatch(8);

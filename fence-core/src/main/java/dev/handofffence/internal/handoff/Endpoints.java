@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Where the fences of a runtime work: at the endpoints of its own connections and at those that the
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Endpoints {
 
-  private final @Nullable DataSource runtime;
+  private final DataSource runtime;
   private final Set<Endpoint> allowed;
 
   /** URLs that were found to be allowed: there are few, and parsing one takes long. */
@@ -32,7 +31,7 @@ final class Endpoints {
    * @param runtime null when every endpoint is allowed
    * @param added by the application
    */
-  Endpoints(@Nullable DataSource runtime, Set<Endpoint> added) {
+  Endpoints(DataSource runtime, Set<Endpoint> added) {
     this.runtime = runtime;
     this.allowed = new HashSet<>(added);
   }
@@ -45,7 +44,7 @@ final class Endpoints {
    * @throws FenceException DUR103 when there is no connection
    */
   synchronized void complete() {
-    if (isComplete || runtime == null) {
+    if (isComplete) {
       return;
     }
     try (Connection connection = runtime.getConnection()) {
@@ -63,7 +62,7 @@ final class Endpoints {
    */
   void require(Connection connection) throws SQLException {
     String url = connection.getMetaData().getURL();
-    if (runtime == null || knownUrls.contains(url)) {
+    if (knownUrls.contains(url)) {
       return;
     }
     if (!isAllowed(url)) {

@@ -25,11 +25,6 @@ public final class FenceSettings {
     return new FenceSettings(new Endpoints(runtime, added), HandoffTimeouts.UNSET);
   }
 
-  /** Returns settings that accept every endpoint: the store id alone decides. */
-  public static FenceSettings anyEndpoint() {
-    return new FenceSettings(new Endpoints(null, Set.of()), HandoffTimeouts.UNSET);
-  }
-
   public FenceSettings withTimeouts(HandoffTimeouts configured) {
     return new FenceSettings(endpoints, configured);
   }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.jdbc.CallersTransaction;
+import java.lang.module.ModuleDescriptor.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.postgresql.PGConnection;
@@ -16,7 +17,7 @@ import org.postgresql.jdbc.AutoSave;
 final class TransactionCheck {
 
   /** Its autosave no longer breaks savepoints that are set by SQL. */
-  private static final DriverVersion FIRST_WITH_SOUND_AUTOSAVE = new DriverVersion(42, 7, 10);
+  private static final Version MIN_AUTOSAVE_DRIVER = Version.parse("42.7.10");
 
   private TransactionCheck() {}
 
@@ -41,8 +42,16 @@ final class TransactionCheck {
   private static void checkDriver(Connection connection, PGConnection driver) throws SQLException {
     refuse(
         driver.getAutosave() != AutoSave.NEVER
-            && DriverVersion.of(connection.getMetaData()).isBefore(FIRST_WITH_SOUND_AUTOSAVE),
+            && !supportsAutosave(connection.getMetaData().getDriverVersion()),
         "autosave is on, with which drivers before 42.7.10 break savepoints");
+  }
+
+  private static boolean supportsAutosave(String driverVersion) {
+    try {
+      return Version.parse(driverVersion).compareTo(MIN_AUTOSAVE_DRIVER) >= 0;
+    } catch (IllegalArgumentException unparsable) {
+      return false;
+    }
   }
 
   private static void refuse(boolean unusable, String observed) {

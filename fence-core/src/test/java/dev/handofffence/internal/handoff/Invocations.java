@@ -1,28 +1,37 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffFence;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Makes invocations for tests, from inside the package, without a pump. */
 public final class Invocations {
 
+  private static final Map<String, FenceSettings> SETTINGS = new ConcurrentHashMap<>();
+
   private Invocations() {}
 
-  public static Invocation prepare(Claim claim, StoreIdentity store, FenceSettings settings) {
-    return prepare(
-        claim,
-        store,
-        settings,
-        transaction -> {
-          throw new AssertionError("This test proves no commit");
-        });
+  /** Returns an additional invocation for the claim of a running job. */
+  static Invocation of(DurableDatabase database, PermittedWork work) {
+    UUID owner = UUID.fromString(work.read(PermittedWork.Row.PERMIT, "lease_owner"));
+    Claim claim =
+        new Claim(work.scopeId(), Long.parseLong(work.scopeKey()), work.id(), 1, 1, owner);
+    return prepare(claim, database.store(), database);
   }
 
-  public static Invocation prepare(
-      Claim claim, StoreIdentity store, FenceSettings settings, TransactionOutcomes outcomes) {
+  public static Invocation prepare(Claim claim, StoreIdentity store, DurableDatabase database) {
+    FenceSettings settings =
+        SETTINGS.computeIfAbsent(
+            database.name(), name -> FenceSettings.of(database.runtime(), Set.of()));
     settings.endpoints().complete();
-    return new Invocation(claim, store, settings, outcomes);
+    return new Invocation(
+        claim, store, settings, new StoreTransactionOutcomes(database.runtime(), store));
   }
 
   /** Lets a success be believed although the fence was not asked. */

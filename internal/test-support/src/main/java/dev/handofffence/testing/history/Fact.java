@@ -83,7 +83,7 @@ sealed interface Fact {
    *
    * @param state how the Work had ended
    */
-  record Callback(Instant at, String state) implements Fact {}
+  record Completion(Instant at, String state) implements Fact {}
 
   // ---------------------------------------------------------------- what the store says.
 

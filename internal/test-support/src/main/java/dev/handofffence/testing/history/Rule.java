@@ -1,7 +1,7 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.AtRest;
-import dev.handofffence.testing.history.Fact.Callback;
+import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
@@ -29,23 +29,21 @@ public enum Rule {
   // ---------------------------------------------------------------- 1. Words
 
   /** Without its Work a dispatch row has no payload and no contract, and never ends. */
-  DISPATCH_ROW_HAS_A_WORK(
-      "one accepted job of a scope: command id, idempotency key, payload, contract, and a state") {
+  DISPATCH_ROW_HAS_A_WORK("A job has a scope, a contract, a key, a payload and a state.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.has(Work.class) ? Stream.empty() : work.all(Dispatch.class);
     }
   },
 
-  PROVIDER_KEY_IS_THE_WORK(
-      "the id of the Work. The provider gets it as idempotency key. It is the same for every attempt") {
+  PROVIDER_KEY_IS_THE_WORK("It equals the job id and is the same for every attempt") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Effect.class).filter(effect -> !effect.key().equals(work.id()));
     }
   },
 
-  DISPATCH_ROW_GOES_WITH_THE_END("exists until the Work has ended") {
+  DISPATCH_ROW_GOES_WITH_THE_END("It exists until the job finishes.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.has(Finished.class) ? work.all(Dispatch.class) : Stream.empty();
@@ -53,8 +51,7 @@ public enum Rule {
   },
 
   /** A row that does not know of the doubt would end as failed after the next refusal. */
-  UNRESOLVED_PERMIT_IS_DOUBT(
-      "there may be an effect of which the store does not know the outcome: an unresolved permit") {
+  UNRESOLVED_PERMIT_IS_DOUBT("A job is ambiguous if it has an `unresolved` permit") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("unresolved")
@@ -64,7 +61,7 @@ public enum Rule {
 
   // ---------------------------------------------------------------- 2. States
 
-  NO_FAILURE_IN_DOUBT("A Work ends as `failed` or `canceled` only without doubt") {
+  NO_FAILURE_IN_DOUBT("An ambiguous job never finishes as `failed` or `canceled`.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -75,7 +72,7 @@ public enum Rule {
   },
 
   /** A Work without a dispatch row, an end and an applied permit is lost. */
-  SUCCESS_HAS_ONE_APPLIED_PERMIT("A Work that has succeeded has exactly one `applied` permit.") {
+  SUCCESS_HAS_ONE_APPLIED_PERMIT("A succeeded job has exactly one `applied` permit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       boolean hasSucceeded = !work.has(Dispatch.class) && !work.has(Finished.class);
@@ -96,7 +93,7 @@ public enum Rule {
   // ---------------------------------------------------------------- 3. Time, locks and commits
 
   /** Runtimes hold the epoch's lock until they commit, so a rotation waits for them. */
-  NOTHING_OF_AN_OLD_EPOCH_COMMITS("Nothing of the old epoch commits afterwards") {
+  NOTHING_OF_AN_OLD_EPOCH_COMMITS("No transaction of the old epoch commits after the rotation.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -111,7 +108,7 @@ public enum Rule {
 
   /** A permit that was settled before the handoff committed was settled in spite of its lock. */
   HANDOFF_HOLDS_ITS_CLAIM(
-      "locks the dispatch row `FOR UPDATE`, and so waits for an open handoff or passes over it") {
+      "locks the dispatch row `FOR UPDATE`, so it either waits for an open handoff or skips the job") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Handoff.class)
@@ -122,7 +119,7 @@ public enum Rule {
     }
   },
 
-  WHAT_WAS_TOLD_STAYS("What a caller is told was flushed before") {
+  WHAT_WAS_TOLD_STAYS("An operation is flushed to disk before it is acknowledged.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -137,7 +134,7 @@ public enum Rule {
   // ---------------------------------------------------------------- 4. The life of a Work
 
   /** The answers to one command name two Works. */
-  COMMAND_HAS_ONE_WORK("The command id and the idempotency key are each unique in the scope.") {
+  COMMAND_HAS_ONE_WORK("A job is identified by its scope, contract name and key.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Enqueued.class)
@@ -147,7 +144,7 @@ public enum Rule {
   },
 
   DISABLED_SCOPE_IS_QUIET(
-      "Afterwards nothing is accepted in it, no attempt begins and no handoff commits") {
+      "In a disabled scope, no job is enqueued, no attempt starts and no handoff commits.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Disabled.class)
@@ -162,7 +159,7 @@ public enum Rule {
     }
   },
 
-  TAKEN_IN_TIME("that is due, with neither a deadline nor a last start that has passed") {
+  TAKEN_IN_TIME("is due, and has passed neither its deadline nor its start deadline") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Permit.class)
@@ -177,7 +174,7 @@ public enum Rule {
   },
 
   /** A later claim that began before, or while, the earlier one was held. */
-  CLAIMS_FOLLOW_EACH_OTHER("The generation grows with each claim of a Work and never goes back") {
+  CLAIMS_FOLLOW_EACH_OTHER("The lease generation increases with each claim and never decreases.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.successions()
@@ -192,7 +189,7 @@ public enum Rule {
   },
 
   /** An admitted permit without its lease, and a lease without its permit. */
-  CLAIM_AND_PERMIT_ARE_ONE("claims and permits in one commit") {
+  CLAIM_AND_PERMIT_ARE_ONE("A worker writes the claim and its permit in one commit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -204,8 +201,7 @@ public enum Rule {
     }
   },
 
-  NO_PERMIT_NO_EFFECT(
-      "The executor of a claim runs only after the commit of its permit was confirmed.") {
+  NO_PERMIT_NO_EFFECT("The executor runs only after the commit of its permit is confirmed.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -233,7 +229,7 @@ public enum Rule {
   },
 
   /** A claim that was handed back, or whose worker said that nothing was sent. */
-  NO_EFFECT_MEANS_NONE("is not started. It is settled as without effect and handed back") {
+  NO_EFFECT_MEANS_NONE("Releasing a claim settles its permit as `no_effect`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Effect.class)
@@ -245,7 +241,7 @@ public enum Rule {
     }
   },
 
-  LEASE_HAS_AN_END("A lease never outlives its longest lifetime or the deadline") {
+  LEASE_HAS_AN_END("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.dispatch("leased")
@@ -259,7 +255,8 @@ public enum Rule {
   },
 
   /** A success that neither an answer of the provider to this claim nor a decision explains. */
-  SUCCESS_IS_OF_ITS_CLAIM("the exact claim, judged on the locked row.") {
+  SUCCESS_IS_OF_ITS_CLAIM(
+      "Recording an outcome requires the exact claim, checked on the locked row.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("applied")
@@ -275,7 +272,7 @@ public enum Rule {
     }
   },
 
-  SUCCESS_IS_IN_TIME("A success needs a deadline that has not passed") {
+  SUCCESS_IS_IN_TIME("A success is accepted only before the deadline.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("applied")
@@ -285,10 +282,10 @@ public enum Rule {
   },
 
   /** An end that was told twice, wrongly or too early, or never. */
-  END_IS_TOLD_ONCE("one transaction removes the notice and runs the listener") {
+  END_IS_TOLD_ONCE("deletes the event and runs the callback in one transaction") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      List<Callback> told = work.lastTold();
+      List<Completion> told = work.lastTold();
       return Stream.concat(
           told.stream().filter(end -> told.size() > 1 || !end.state().equals(work.state())),
           work.all(Work.class)
@@ -299,7 +296,7 @@ public enum Rule {
   // ---------------------------------------------------------------- 5. What follows an attempt
 
   UNKNOWN_OUTCOME_IS_NOT_REPEATED(
-      "suspended as `reconciliation_required`: the registered reconciler or an operator decides") {
+      "Suspended as `reconciliation_required` until the reconciler or an operator resolves it") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.successions()
@@ -308,14 +305,15 @@ public enum Rule {
     }
   },
 
-  NO_SECOND_EFFECT("not applied, which must mean \"and cannot be any more\"") {
+  NO_SECOND_EFFECT(
+      "The evidence must show that the effect has not happened and can no longer happen.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Effect.class).skip(1).filter(second -> !work.isRepeatable());
     }
   },
 
-  ATTEMPTS_ARE_LIMITED("\"Ready again\" needs an attempt that is left") {
+  ATTEMPTS_ARE_LIMITED("At least one attempt remains.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.contract()
@@ -327,7 +325,7 @@ public enum Rule {
   },
 
   /** Decisions make Work ready at once, and a late report hides when the earlier one came. */
-  RETRY_WAITS("After attempt n the next one is due after min(maximum, initial × 2^(n-1)).") {
+  RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.successions()
@@ -342,7 +340,7 @@ public enum Rule {
   // ---------------------------------------------------------------- 6. The fence
 
   /** An effect whose handoff is not in the ledger. */
-  SENT_AFTER_THE_COMMIT("A commit is believed when it is proven.") {
+  SENT_AFTER_THE_COMMIT("A handoff counts only after its commit is verified.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Effect.class)
@@ -354,7 +352,7 @@ public enum Rule {
   // ---------------------------------------------------------------- 7. Decisions
 
   RECONCILER_IS_ASKED_IN_TIME(
-      "not before the retry delay and one lease have passed, and never for MANUAL_RESOLUTION") {
+      "only after the retry delay plus one lease duration, and never for `MANUAL_RESOLUTION`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Reconciliation.class).filter(work::isTooSoon);

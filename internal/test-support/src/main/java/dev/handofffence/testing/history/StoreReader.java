@@ -1,7 +1,7 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.Activated;
-import dev.handofffence.testing.history.Fact.Callback;
+import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
@@ -177,8 +177,8 @@ final class StoreReader {
         time(row, "committed_at"), row.getObject("worker_id", UUID.class), row.getInt("attempt"));
   }
 
-  private static Callback told(ResultSet row) throws SQLException {
-    return new Callback(time(row, "told_at"), row.getString("state"));
+  private static Completion told(ResultSet row) throws SQLException {
+    return new Completion(time(row, "told_at"), row.getString("state"));
   }
 
   private static Instant time(ResultSet row, String column) throws SQLException {

@@ -73,8 +73,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Answer after the last decision of a person. */
-  List<Fact.Callback> lastTold() {
-    return all(Fact.Callback.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
+  List<Fact.Completion> lastTold() {
+    return all(Fact.Completion.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
   }
 
   boolean isRepeatable() {

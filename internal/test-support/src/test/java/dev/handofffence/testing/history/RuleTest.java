@@ -19,7 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.AtRest;
-import dev.handofffence.testing.history.Fact.Callback;
+import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
@@ -79,7 +79,7 @@ class RuleTest {
     rule(
         Rule.EVERY_WORK_ENDS,
         inDoubt("manual_resolution").and(new AtRest(at(900))),
-        succeeded("manual_resolution").and(new Callback(at(70), "succeeded"), new AtRest(at(900))));
+        succeeded("manual_resolution").and(new Completion(at(70), "succeeded"), new AtRest(at(900))));
     rule(
         Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS,
         succeeded("idempotent").and(new Activated(at(30), 2)),
@@ -148,8 +148,8 @@ class RuleTest {
         succeeded("idempotent").and(deadline(61)));
     rule(
         Rule.END_IS_TOLD_ONCE,
-        ended("failed").and(new Callback(at(70), "failed"), new Callback(at(80), "failed")),
-        ended("failed").and(new Callback(at(70), "failed")));
+        ended("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),
+        ended("failed").and(new Completion(at(70), "failed")));
     rule(
         Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED,
         inDoubt("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
@@ -248,7 +248,7 @@ class RuleTest {
   void endThatIsToldAsAnother_isNamed() {
     assertThat(
             HistoryChecker.violations(
-                ended("failed").and(new Callback(at(70), "canceled")).history()))
+                ended("failed").and(new Completion(at(70), "canceled")).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.END_IS_TOLD_ONCE);
   }
@@ -259,14 +259,14 @@ class RuleTest {
     Story again =
         ended("failed")
             .and(
-                new Callback(at(70), "failed"),
+                new Completion(at(70), "failed"),
                 new Event(at(80), "retry", 1, "ann"),
                 new AtRest(at(900)));
     assertThat(HistoryChecker.violations(again.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.END_IS_TOLD_ONCE);
 
-    assertThat(HistoryChecker.violations(again.and(new Callback(at(90), "failed")).history()))
+    assertThat(HistoryChecker.violations(again.and(new Completion(at(90), "failed")).history()))
         .isEmpty();
   }
 

@@ -1,4 +1,4 @@
-package dev.handofffence.handoff;
+package dev.handofffence.internal.handoff;
 
 import static dev.handofffence.fixture.ApplicationSchema.authorizeAndRecord;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +10,7 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.handoff.HandoffFixture;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -137,11 +138,18 @@ class DeadlockPairTest extends HandoffFixture {
   }
 
   /** Native before application: the fence's locks, then the callback's. */
-  private static boolean handOff(CallerSession session, PermittedWork work) throws Exception {
-    return work.handOff(
-            session.connection(),
-            (tx, token) -> authorizeAndRecord(tx, "send"),
-            CancellationToken.none())
+  private boolean handOff(CallerSession session, PermittedWork job) throws Exception {
+    // Calls of one fence cannot overlap, so each session gets its own invocation of the claim.
+    Invocation invocation = Invocations.of(database, job);
+    return invocation
+        .run(
+            () ->
+                invocation
+                    .fence()
+                    .execute(
+                        session.connection(),
+                        (tx, token) -> authorizeAndRecord(tx, "send"),
+                        CancellationToken.none()))
         .orElseThrow()
         .handoffPrepared();
   }

@@ -1,15 +1,15 @@
-package dev.handofffence.handoff;
+package dev.handofffence.internal.handoff;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.TransactionOutcome;
-import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.handoff.InvocationBinder;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodHandles.Lookup;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * On the class path, where these tests run, every public class can be named: the binder is shut.
@@ -37,7 +37,7 @@ class InvocationBinderTest {
                 InvocationBinder.open(
                     caller,
                     STORE,
-                    FenceSettings.anyEndpoint(),
+                    FenceSettings.of(new PGSimpleDataSource(), Set.of()),
                     transaction -> TransactionOutcome.COMMITTED))
         .isInstanceOf(IllegalCallerException.class);
   }

@@ -1,0 +1,69 @@
+package dev.handofffence.internal.handoff;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.TransactionOutcome;
+import dev.handofffence.fixture.ApplicationSchema;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.TransactionId;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Commit verification for transaction ids that this store and epoch never issued. */
+class UnknownTransactionTest {
+
+  private static DurableDatabase database;
+  private static TransactionOutcomes outcomes;
+
+  @BeforeAll
+  static void createDatabase() {
+    database = DurableDatabase.create();
+    ApplicationSchema.create(database);
+    outcomes = new StoreTransactionOutcomes(database.runtime(), database.store());
+  }
+
+  @AfterAll
+  static void dropDatabase() {
+    database.close();
+  }
+
+  @Test
+  void idFromTheFuture_isNoLongerKnown() { // as after a restore
+    TransactionId id = unknownTransaction(database.store(), (1L << 40) + 5_000);
+    assertThat(outcomes.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
+  }
+
+  @Test
+  void transactionOfAnotherStoreOrEpoch_isRefused() {
+    StoreIdentity store = database.store();
+    assertProblem(new StoreIdentity(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
+    assertProblem(new StoreIdentity(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
+  }
+
+  @Test
+  void rotatedEpoch_isRefused() {
+    try (DurableDatabase rotated = DurableDatabase.create()) {
+      TransactionOutcomes before = new StoreTransactionOutcomes(rotated.runtime(), rotated.store());
+      rotated.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
+      assertThatThrownBy(() -> before.outcomeOf(unknownTransaction(rotated.store(), 1L << 40)))
+          .isInstanceOfSatisfying(
+              FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
+    }
+  }
+
+  static TransactionId unknownTransaction(StoreIdentity store, long value) {
+    return new TransactionId(store, value, "tenant-a", UUID.randomUUID(), 1, 1);
+  }
+
+  private static void assertProblem(StoreIdentity store, Problem problem) {
+    assertThatThrownBy(() -> outcomes.outcomeOf(unknownTransaction(store, 1)))
+        .isInstanceOfSatisfying(
+            FenceException.class, e -> assertThat(e.problem()).isEqualTo(problem));
+  }
+}
