@@ -1,8 +1,8 @@
 package dev.handofffence.testing.history;
 
 import dev.handofffence.testing.history.Fact.AtRest;
-import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Canceled;
+import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;

@@ -19,8 +19,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.AtRest;
-import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Canceled;
+import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
@@ -79,7 +79,8 @@ class RuleTest {
     rule(
         Rule.EVERY_WORK_ENDS,
         inDoubt("manual_resolution").and(new AtRest(at(900))),
-        succeeded("manual_resolution").and(new Completion(at(70), "succeeded"), new AtRest(at(900))));
+        succeeded("manual_resolution")
+            .and(new Completion(at(70), "succeeded"), new AtRest(at(900))));
     rule(
         Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS,
         succeeded("idempotent").and(new Activated(at(30), 2)),
