@@ -1,7 +1,20 @@
 -- CallersSavepointSql.ENTER[0]
 SAVEPOINT durable_cancel;
 
--- CallersSavepointSql.ENTER[1]
+-- CallersSavepointSql.ENTER[1]: CallersSavepointSql.SETTINGS
+
+-- CallersSavepointSql.KEEP[0]
+select pg_catalog.set_config('durable.scopes', :callers_scopes, true);
+
+-- CallersSavepointSql.KEEP[1]
+RELEASE SAVEPOINT durable_cancel;
+
+-- CallersSavepointSql.SAVEPOINT.release: CallersSavepointSql.KEEP[1]
+-- CallersSavepointSql.SAVEPOINT.rollback
+ROLLBACK TO SAVEPOINT durable_cancel;
+
+-- CallersSavepointSql.SAVEPOINT.set: CallersSavepointSql.ENTER[0]
+-- CallersSavepointSql.SETTINGS
 select
   pg_catalog.current_setting('transaction_isolation') as isolation,
   coalesce(
@@ -9,15 +22,5 @@ select
     ''
   ) as scopes;
 
--- CallersSavepointSql.KEEP[0]
-select pg_catalog.set_config('durable.scopes', :callers_scopes, true);
-
--- CallersSavepointSql.KEEP[1]: CallersSavepointSql.RELEASE
-
--- CallersSavepointSql.RELEASE
-RELEASE SAVEPOINT durable_cancel;
-
--- CallersSavepointSql.UNDO[0]
-ROLLBACK TO SAVEPOINT durable_cancel;
-
--- CallersSavepointSql.UNDO[1]: CallersSavepointSql.RELEASE
+-- CallersSavepointSql.UNDO[0]: CallersSavepointSql.SAVEPOINT.rollback
+-- CallersSavepointSql.UNDO[1]: CallersSavepointSql.KEEP[1]

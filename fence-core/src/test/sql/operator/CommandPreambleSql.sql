@@ -1,8 +1,8 @@
--- CommandPreambleSql.SHOW
+-- CommandPreambleSql.PREAMBLE
 select
   pg_catalog.set_config(
     'durable.scopes',
-    (('{' || cast(:scope_key as varchar)) || '}'),
+    '{' || :scope_key || '}',
     true
   ),
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),

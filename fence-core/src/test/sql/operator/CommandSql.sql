@@ -5,7 +5,7 @@ select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
   pg_catalog.set_config(
     'durable.scopes',
-    (('{' || cast(:scope_key as varchar)) || '}'),
+    '{' || :scope_key || '}',
     true
   ),
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
@@ -22,16 +22,18 @@ select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
   pg_catalog.set_config(
     'durable.scopes',
-    (('{' || cast(:scope_key as varchar)) || '}'),
+    '{' || :scope_key || '}',
     true
   );
 
--- CommandSql.COUNT[0]: SearchSql.SHOW
--- CommandSql.COUNT[1]
+-- CommandSql.COUNT[0]: SearchSql.PREAMBLE
+-- CommandSql.COUNT[1]: CommandSql.COUNT_CHANGED
+
+-- CommandSql.COUNT_CHANGED
 select cast(
   count(*)
   as bigint
-)
+) as changed
 from unnest(cast(
   :scope_keys
   as bigint[]
@@ -44,30 +46,29 @@ from unnest(cast(
       and durable.operator_command.fingerprint = :fingerprint
     );
 
--- CommandSql.IS_JSON[0]
-select pg_catalog.pg_input_is_valid(:text, 'json');
+-- CommandSql.IS_JSON[0]: CommandSql.VALIDATE_JSON
 
 -- CommandSql.LOCK_SCOPE[0]
 select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
 
--- CommandSql.READ[0]: StoreSql.READ
--- CommandSql.READ[1]
+-- CommandSql.PREAMBLE[0]: CommandPreambleSql.PREAMBLE
+
+-- CommandSql.PREVIOUS_COMMANDS
 select durable.operator_command.command_id, durable.operator_command.fingerprint, durable.operator_command.affected
 from durable.operator_command
 where (
   durable.operator_command.scope_key = :scope_key
   and durable.operator_command.command_id = any (
     cast(
-      :command_ids
+      :target_command_id
       as varchar[]
     )
   )
 );
 
--- CommandSql.READ[2]
-select durable.scope.disabled_at
-from durable.scope
-where durable.scope.scope_key = :scope_key;
+-- CommandSql.READ[0]: StoreSql.READ
+-- CommandSql.READ[1]: CommandSql.PREVIOUS_COMMANDS
+-- CommandSql.READ[2]: CommandSql.SCOPE_STATE
 
 -- CommandSql.RECORD[0]
 insert into durable.operator_command (
@@ -82,21 +83,27 @@ insert into durable.operator_command (
 )
 select
   :scope_key,
-  each_work.command_ids,
+  target.command_id,
   :fingerprint,
   :kind,
-  nullif(each_work.work_ids, cast('00000000-0000-0000-0000-000000000000' as uuid)),
+  nullif(target.work_id, cast('00000000-0000-0000-0000-000000000000' as uuid)),
   :actor,
   :reason,
   :affected
 from unnest(cast(
-  :command_ids
+  :target_command_id
   as varchar[]
 ), cast(
-  :work_ids
+  :target_work_id
   as uuid[]
-)) with ordinality as each_work (command_ids, work_ids, number);
+)) with ordinality as target (command_id, work_id, ordinality);
 
--- CommandSql.SHOW[0]: CommandPreambleSql.SHOW
+-- CommandSql.SCOPE_STATE
+select durable.scope.disabled_at
+from durable.scope
+where durable.scope.scope_key = :scope_key;
+
+-- CommandSql.VALIDATE_JSON
+select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;
 
 -- CommandSql.WAKE[0]: WakeSql.NOTIFY_IF_IDLE

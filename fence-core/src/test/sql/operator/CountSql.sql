@@ -1,5 +1,7 @@
--- CountSql.COUNT[0]: SearchSql.SHOW
--- CountSql.COUNT[1]
+-- CountSql.COUNT[0]: SearchSql.PREAMBLE
+-- CountSql.COUNT[1]: CountSql.COUNTS
+
+-- CountSql.COUNTS
 select
   durable.contract.name,
   state,
@@ -57,7 +59,7 @@ from
       and durable.work.final_state is not null
       and durable.work.payload is not null
     )
-  ) as works
+  ) as jobs
     join durable.contract
-      on durable.contract.contract_key = works.contract_key
+      on durable.contract.contract_key = jobs.contract_key
 group by durable.contract.name, state, code;

@@ -1,4 +1,4 @@
--- DecisionSql.DECIDE[0]
+-- DecisionSql.CHANGE_STATE
 with
   locked as materialized (
     select
@@ -56,7 +56,7 @@ with
       durable.dispatch.scope_key = :scope_key
       and durable.dispatch.work_id = any (
         cast(
-          :work_ids
+          :target_work_id
           as uuid[]
         )
       )
@@ -432,7 +432,7 @@ with
     )
     returning durable.permit.work_id
   ),
-  made as (
+  recreated as (
     insert into durable.permit (
       scope_key,
       work_id,
@@ -472,7 +472,7 @@ with
     )
     returning durable.permit.work_id
   ),
-  explained as (
+  audit as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -498,7 +498,11 @@ with
 select output.next
 from output;
 
--- DecisionSql.KEEP[0]
+-- DecisionSql.DECIDE[0]: DecisionSql.CHANGE_STATE
+
+-- DecisionSql.KEEP[0]: DecisionSql.KEEP_STATE
+
+-- DecisionSql.KEEP_STATE
 with
   kept as (
     update durable.dispatch
@@ -550,7 +554,7 @@ with
       and durable.dispatch.scope_key = :scope_key
       and durable.dispatch.work_id = any (
         cast(
-          :work_ids
+          :target_work_id
           as uuid[]
         )
       )
@@ -565,7 +569,7 @@ with
       ) as next,
       pg_catalog.clock_timestamp() as now
   ),
-  explained as (
+  audit as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -598,7 +602,7 @@ where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )
@@ -613,7 +617,7 @@ where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )
@@ -621,7 +625,7 @@ where (
 order by durable.dispatch.work_id
 for update;
 
--- DecisionSql.READ[0]
+-- DecisionSql.LOCKED_WORK
 select
   durable.work_state.work_id,
   durable.scope.scope_id,
@@ -674,15 +678,15 @@ select
   durable.work_state.lease_expires_at,
   durable.work_state.deadline_at,
   durable.work_state.cancel_requested_at,
-  (durable.work_state.epoch_no < (
+  ((durable.work_state.epoch_no < (
     select durable.store.epoch_no
     from durable.store
-  )) is true as old_epoch,
-  (durable.work_state.deadline_at <= pg_catalog.clock_timestamp()) is true as deadline_passed,
-  (coalesce(
+  )) is true) as old_epoch,
+  ((durable.work_state.deadline_at <= pg_catalog.clock_timestamp()) is true) as deadline_passed,
+  ((coalesce(
     durable.work_state.start_deadline_at,
     (durable.work_state.enqueued_at + durable.contract.max_age)
-  ) <= pg_catalog.clock_timestamp()) is true as last_start_passed
+  ) <= pg_catalog.clock_timestamp()) is true) as start_deadline_passed
 from durable.work_state
   join durable.contract
     on durable.contract.contract_key = durable.work_state.contract_key
@@ -692,11 +696,13 @@ where (
   durable.work_state.scope_key = :scope_key
   and durable.work_state.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )
 );
+
+-- DecisionSql.READ[0]: DecisionSql.LOCKED_WORK
 
 -- DecisionSql.REVIVE[0]
 insert into durable.dispatch (
@@ -756,7 +762,7 @@ where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )
@@ -788,7 +794,7 @@ where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )
@@ -806,7 +812,7 @@ where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id = any (
     cast(
-      :work_ids
+      :target_work_id
       as uuid[]
     )
   )

@@ -6,7 +6,30 @@ set
   disable_reason = :reason
 where durable.scope.scope_key = :scope_key;
 
--- DisableSql.DISABLE[1]
+-- DisableSql.DISABLE[1]: DisableSql.SUSPEND_ALL
+-- DisableSql.DISABLE[2]
+update durable.permit
+set
+  state = cast('unresolved' as durable.permit_state),
+  settled_at = durable.dispatch.due_at,
+  code = :kind
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.state = cast('suspended' as durable.dispatch_state)
+  and durable.permit.scope_key = durable.dispatch.scope_key
+  and durable.permit.work_id = durable.dispatch.work_id
+  and durable.permit.lease_generation = durable.dispatch.lease_generation
+  and durable.permit.state = cast('admitted' as durable.permit_state)
+);
+
+-- DisableSql.LOCK[0]
+select durable.lock_exclusively(
+  :scope_key,
+  (:lock_timeout_micros * interval '1 microsecond')
+);
+
+-- DisableSql.SUSPEND_ALL
 with
   suspended as (
     update durable.dispatch
@@ -39,7 +62,7 @@ with
     )
     returning durable.dispatch.work_id, durable.dispatch.lease_generation, durable.dispatch.due_at
   ),
-  explained as (
+  audit as (
     insert into durable.work_event (
       recorded_at,
       scope_key,
@@ -64,25 +87,3 @@ with
   )
 select count(*) as suspended
 from suspended;
-
--- DisableSql.DISABLE[2]
-update durable.permit
-set
-  state = cast('unresolved' as durable.permit_state),
-  settled_at = durable.dispatch.due_at,
-  code = :kind
-from durable.dispatch
-where (
-  durable.dispatch.scope_key = :scope_key
-  and durable.dispatch.state = cast('suspended' as durable.dispatch_state)
-  and durable.permit.scope_key = durable.dispatch.scope_key
-  and durable.permit.work_id = durable.dispatch.work_id
-  and durable.permit.lease_generation = durable.dispatch.lease_generation
-  and durable.permit.state = cast('admitted' as durable.permit_state)
-);
-
--- DisableSql.LOCK[0]
-select durable.lock_exclusively(
-  :scope_key,
-  (:lock_timeout_micros * interval '1 microsecond')
-);

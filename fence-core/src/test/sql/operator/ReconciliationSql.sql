@@ -1,100 +1,10 @@
--- ReconciliationSql.FIND[0]
-select
-  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config('enable_bitmapscan', 'off', true),
-  pg_catalog.set_config('enable_hashjoin', 'off', true),
-  pg_catalog.set_config('enable_mergejoin', 'off', true),
-  pg_catalog.set_config('enable_material', 'off', true),
-  pg_catalog.set_config('enable_memoize', 'off', true),
-  pg_catalog.set_config('jit', 'off', true);
-
--- ReconciliationSql.FIND[1]
-with recursive
-  wanted as materialized (
-    select durable.contract.contract_key
-    from durable.contract
-      join unnest(cast(
-        :names
-        as varchar[]
-      ), cast(
-        :versions
-        as varchar[]
-      )) as given (name, version)
-        on (
-          durable.contract.name = given.name
-          and durable.contract.version = given.version
-        )
-  ),
-  visited(scope_key, number) as (
-    select :after_scope, 0
-    union all
-    select
-      next.scope_key,
-      (visited.number + 1)
-    from
-      visited,
-      lateral (
-        select place.scope_key, place.work_id, place.reconcile_at
-        from
-          wanted,
-          lateral (
-            select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
-            from durable.dispatch_queue
-            where (
-              durable.dispatch_queue.epoch_no = (
-                select durable.store.epoch_no
-                from durable.store
-              )
-              and durable.dispatch_queue.contract_key = wanted.contract_key
-              and durable.dispatch_queue.reconcile_at is not null
-              and durable.dispatch_queue.scope_key > visited.scope_key
-            )
-            order by durable.dispatch_queue.scope_key
-            fetch next 1 rows only
-          ) as place
-        order by place.scope_key
-        fetch next 1 rows only
-      ) as next
-    where visited.number < 100
-  )
-select visited.number, visited.scope_key, due.work_id
-from visited
-  left outer join lateral (
-    select place.scope_key, place.work_id, place.reconcile_at
-    from
-      wanted,
-      lateral (
-        select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
-        from durable.dispatch_queue
-        where (
-          durable.dispatch_queue.epoch_no = (
-            select durable.store.epoch_no
-            from durable.store
-          )
-          and durable.dispatch_queue.contract_key = wanted.contract_key
-          and durable.dispatch_queue.reconcile_at is not null
-          and durable.dispatch_queue.scope_key = visited.scope_key
-          and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
-        )
-        order by durable.dispatch_queue.reconcile_at
-        fetch next 4 rows only
-      ) as place
-    order by place.reconcile_at
-    fetch next 4 rows only
-  ) as due
-    on true
-where visited.number > 0
-order by visited.number
-fetch next :limit rows only;
-
--- ReconciliationSql.TAKE[0]
+-- ReconciliationSql.CLAIM[0]
 select
   pg_catalog.set_config('synchronous_commit', 'off', true),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
   pg_catalog.set_config(
     'durable.scopes',
-    (('{' || cast(:scope_key as varchar)) || '}'),
+    '{' || :scope_key || '}',
     true
   ),
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
@@ -106,8 +16,10 @@ select
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true);
 
--- ReconciliationSql.TAKE[1]: StoreSql.READ
--- ReconciliationSql.TAKE[2]
+-- ReconciliationSql.CLAIM[1]: StoreSql.READ
+-- ReconciliationSql.CLAIM[2]: ReconciliationSql.CLAIMED_WORK
+
+-- ReconciliationSql.CLAIMED_WORK
 update durable.dispatch
 set
   reconcile_count = (least(durable.dispatch.reconcile_count, 1000) + 1),
@@ -168,3 +80,95 @@ returning
   durable.work.headers,
   durable.dispatch.attempt,
   durable.dispatch.revision;
+
+-- ReconciliationSql.DUE_WORK
+with recursive
+  wanted as materialized (
+    select durable.contract.contract_key
+    from durable.contract
+      join unnest(cast(
+        :given_name
+        as varchar[]
+      ), cast(
+        :given_version
+        as varchar[]
+      )) with ordinality as given (name, version, ordinality)
+        on (
+          durable.contract.name = given.name
+          and durable.contract.version = given.version
+        )
+  ),
+  visited(scope_key, number) as (
+    select :after_scope, 0
+    union all
+    select
+      next.scope_key,
+      (visited.number + 1)
+    from
+      visited,
+      lateral (
+        select entry.scope_key, entry.work_id, entry.reconcile_at
+        from
+          wanted,
+          lateral (
+            select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.epoch_no = (
+                select durable.store.epoch_no
+                from durable.store
+              )
+              and durable.dispatch_queue.contract_key = wanted.contract_key
+              and durable.dispatch_queue.reconcile_at is not null
+              and durable.dispatch_queue.scope_key > visited.scope_key
+            )
+            order by durable.dispatch_queue.scope_key
+            fetch next 1 rows only
+          ) as entry
+        order by entry.scope_key
+        fetch next 1 rows only
+      ) as next
+    where visited.number < 100
+  )
+select visited.number, visited.scope_key, due.work_id
+from visited
+  left outer join lateral (
+    select entry.scope_key, entry.work_id, entry.reconcile_at
+    from
+      wanted,
+      lateral (
+        select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+        from durable.dispatch_queue
+        where (
+          durable.dispatch_queue.epoch_no = (
+            select durable.store.epoch_no
+            from durable.store
+          )
+          and durable.dispatch_queue.contract_key = wanted.contract_key
+          and durable.dispatch_queue.reconcile_at is not null
+          and durable.dispatch_queue.scope_key = visited.scope_key
+          and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
+        )
+        order by durable.dispatch_queue.reconcile_at
+        fetch next 4 rows only
+      ) as entry
+    order by entry.reconcile_at
+    fetch next 4 rows only
+  ) as due
+    on true
+where visited.number > 0
+order by visited.number
+fetch next :limit rows only;
+
+-- ReconciliationSql.FIND[0]
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- ReconciliationSql.FIND[1]: ReconciliationSql.DUE_WORK

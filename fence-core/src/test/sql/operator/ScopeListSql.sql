@@ -1,4 +1,6 @@
--- ScopeListSql.LIST[0]
+-- ScopeListSql.LIST[0]: ScopeListSql.PAGE
+
+-- ScopeListSql.PAGE
 select
   durable.all_scopes.scope_key,
   durable.all_scopes.scope_id,

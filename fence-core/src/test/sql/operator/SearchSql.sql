@@ -1,44 +1,62 @@
--- SearchSql.SCRIPTS[ALL][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[ALL][1]
+-- SearchSql.PREAMBLE
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    cast(cast(
+      :scope_keys
+      as bigint[]
+    ) as varchar),
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- SearchSql.QUERIES[ALL]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -166,70 +184,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[BY_ID][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[BY_ID][1]
+-- SearchSql.QUERIES[BY_ID]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -320,70 +337,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[BY_KEY][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[BY_KEY][1]
+-- SearchSql.QUERIES[BY_KEY]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -474,70 +490,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[LEASED][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[LEASED][1]
+-- SearchSql.QUERIES[LEASED]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -625,70 +640,241 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[OF_OLD_EPOCH][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[OF_OLD_EPOCH][1]
+-- SearchSql.QUERIES[NOT_SUCCEEDED]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select given.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as given (scope_key),
+      lateral (
+        select durable.dispatch.work_id
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = given.scope_key
+          and durable.dispatch.work_id < cast(:before as uuid)
+          and true
+        )
+        order by durable.dispatch.work_id desc
+        fetch next :examine rows only
+      ) as newest
+    union all
+    select given.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as given (scope_key),
+      lateral (
+        select durable.work.work_id
+        from durable.work
+        where (
+          durable.work.scope_key = given.scope_key
+          and durable.work.work_id < cast(:before as uuid)
+          and durable.work.final_state is not null
+          and durable.work.payload is not null
+        )
+        order by durable.work.work_id desc
+        fetch next :examine rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :examine rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
+        )
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  )
+  or examined.number = :examine
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[OLD_EPOCH]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  ) as matches,
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -782,70 +968,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[SUCCEEDED][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[SUCCEEDED][1]
+-- SearchSql.QUERIES[SUCCEEDED]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -936,70 +1121,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[SUSPENDED][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[SUSPENDED][1]
+-- SearchSql.QUERIES[SUSPENDED]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -1142,70 +1326,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[UNENDED][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[UNENDED][1]
+-- SearchSql.QUERIES[UNFINISHED]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -1296,243 +1479,69 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
 
--- SearchSql.SCRIPTS[UNENDED_OR_WITHOUT_EFFECT][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[UNENDED_OR_WITHOUT_EFFECT][1]
+-- SearchSql.QUERIES[WITHOUT_EFFECT]
 select
   examined.id,
   examined.number,
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
-from (
-  select
-    source.scope_key,
-    source.id,
-    row_number() over (order by source.id desc) as number
-  from (
-    select given.scope_key, newest.work_id
-    from
-      unnest(cast(
-        :scope_keys
-        as bigint[]
-      )) as given (scope_key),
-      lateral (
-        select durable.dispatch.work_id
-        from durable.dispatch
-        where (
-          durable.dispatch.scope_key = given.scope_key
-          and durable.dispatch.work_id < cast(:before as uuid)
-          and true
-        )
-        order by durable.dispatch.work_id desc
-        fetch next :examine rows only
-      ) as newest
-    union all
-    select given.scope_key, newest.work_id
-    from
-      unnest(cast(
-        :scope_keys
-        as bigint[]
-      )) as given (scope_key),
-      lateral (
-        select durable.work.work_id
-        from durable.work
-        where (
-          durable.work.scope_key = given.scope_key
-          and durable.work.work_id < cast(:before as uuid)
-          and durable.work.final_state is not null
-          and durable.work.payload is not null
-        )
-        order by durable.work.work_id desc
-        fetch next :examine rows only
-      ) as newest
-  ) as source (scope_key, id)
-  order by source.id desc
-  fetch next :examine rows only
-) as examined
-  left outer join lateral (
-    select
-      durable.work_state.work_id,
-      durable.scope.scope_id,
-      durable.work_state.idempotency_key,
-      durable.contract.name,
-      durable.contract.version,
-      durable.contract.provider_safety,
-      durable.contract.result_format,
-      durable.contract.max_attempts,
-      durable.work_state.state,
-      durable.work_state.reason,
-      case
-        when durable.work_state.state <> 'succeeded' then coalesce(
-          durable.work_state.code,
-          (
-            select durable.permit.code
-            from durable.permit
-            where (
-              durable.permit.scope_key = durable.work_state.scope_key
-              and durable.permit.work_id = durable.work_state.work_id
-              and durable.permit.code is not null
-            )
-            order by durable.permit.lease_generation desc
-            fetch next 1 rows only
-          )
-        )
-      end as code,
-      durable.work_state.revision,
-      durable.work_state.attempt,
-      durable.work_state.ambiguous,
-      durable.work_state.enqueued_at,
-      coalesce(
-        durable.work_state.finished_at,
-        case
-          when durable.work_state.state = 'suspended' then durable.work_state.due_at
-        end,
-        (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
-          from durable.permit
-          where (
-            durable.permit.scope_key = durable.work_state.scope_key
-            and durable.permit.work_id = durable.work_state.work_id
-          )
-          order by durable.permit.lease_generation desc
-          fetch next 1 rows only
-        ),
-        durable.work_state.enqueued_at
-      ) as changed_at,
-      durable.work_state.due_at,
-      durable.work_state.lease_expires_at,
-      durable.work_state.deadline_at,
-      durable.work_state.cancel_requested_at
-    from durable.work_state
-      join durable.contract
-        on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
-    where (
-      durable.work_state.scope_key = examined.scope_key
-      and durable.work_state.work_id = examined.id
-    )
-    offset 0 rows
-  ) as seen
-    on true
-where (
-  (
-    (
-      :state = ''
-      or seen.state = :state
-    )
-    and (
-      :contract = ''
-      or seen.name = :contract
-    )
-    and (
-      :code = ''
-      or seen.code = :code
-      or seen.reason = :code
-    )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
-  )
-  or examined.number = :examine
-)
-order by examined.id desc;
-
--- SearchSql.SCRIPTS[WITHOUT_EFFECT][0]: SearchSql.SHOW
--- SearchSql.SCRIPTS[WITHOUT_EFFECT][1]
-select
-  examined.id,
-  examined.number,
-  (
-    (
-      :state = ''
-      or seen.state = :state
-    )
-    and (
-      :contract = ''
-      or seen.name = :contract
-    )
-    and (
-      :code = ''
-      or seen.code = :code
-      or seen.reason = :code
-    )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
-  ) as matches,
-  seen.work_id,
-  seen.scope_id,
-  seen.idempotency_key,
-  seen.name,
-  seen.version,
-  seen.provider_safety,
-  seen.result_format,
-  seen.max_attempts,
-  seen.state,
-  seen.reason,
-  seen.code,
-  seen.revision,
-  seen.attempt,
-  seen.ambiguous,
-  seen.enqueued_at,
-  seen.changed_at,
-  seen.due_at,
-  seen.lease_expires_at,
-  seen.deadline_at,
-  seen.cancel_requested_at
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
 from (
   select
     source.scope_key,
@@ -1624,44 +1633,25 @@ from (
       and durable.work_state.work_id = examined.id
     )
     offset 0 rows
-  ) as seen
+  ) as job
     on true
 where (
   (
     (
       :state = ''
-      or seen.state = :state
+      or job.state = :state
     )
     and (
       :contract = ''
-      or seen.name = :contract
+      or job.name = :contract
     )
     and (
       :code = ''
-      or seen.code = :code
-      or seen.reason = :code
+      or job.code = :code
+      or job.reason = :code
     )
-    and (seen.changed_at >= to_timestamp(cast(:since as double precision)))
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   )
   or examined.number = :examine
 )
 order by examined.id desc;
-
--- SearchSql.SHOW
-select
-  pg_catalog.set_config(
-    'durable.scopes',
-    cast(cast(
-      :scope_keys
-      as bigint[]
-    ) as varchar),
-    true
-  ),
-  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config('enable_bitmapscan', 'off', true),
-  pg_catalog.set_config('enable_hashjoin', 'off', true),
-  pg_catalog.set_config('enable_mergejoin', 'off', true),
-  pg_catalog.set_config('enable_material', 'off', true),
-  pg_catalog.set_config('enable_memoize', 'off', true),
-  pg_catalog.set_config('jit', 'off', true);

@@ -1,20 +1,4 @@
--- WorkDetailsSql.READ[0]: CommandPreambleSql.SHOW
--- WorkDetailsSql.READ[1]
-select
-  durable.permit.lease_generation,
-  durable.permit.attempt,
-  durable.permit.state,
-  durable.permit.granted_at,
-  durable.permit.settled_at
-from durable.permit
-where (
-  durable.permit.scope_key = :scope_key
-  and durable.permit.work_id = cast(:work_id as uuid)
-)
-order by durable.permit.lease_generation desc
-fetch next 100 rows only;
-
--- WorkDetailsSql.READ[2]
+-- WorkDetailsSql.HISTORY
 select
   durable.work_history.recorded_at,
   durable.work_history.lease_generation,
@@ -30,3 +14,22 @@ where (
 )
 order by durable.work_history.recorded_at desc, durable.work_history.lease_generation desc, durable.work_history.step desc, durable.work_history.event desc
 fetch next 100 rows only;
+
+-- WorkDetailsSql.PERMITS
+select
+  durable.permit.lease_generation,
+  durable.permit.attempt,
+  durable.permit.state,
+  durable.permit.granted_at,
+  durable.permit.settled_at
+from durable.permit
+where (
+  durable.permit.scope_key = :scope_key
+  and durable.permit.work_id = cast(:work_id as uuid)
+)
+order by durable.permit.lease_generation desc
+fetch next 100 rows only;
+
+-- WorkDetailsSql.READ[0]: CommandPreambleSql.PREAMBLE
+-- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
+-- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY

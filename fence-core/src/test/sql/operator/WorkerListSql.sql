@@ -1,22 +1,11 @@
--- WorkerListSql.LIST[0]
-select
-  durable.worker.worker_id,
-  durable.worker.display_name,
-  durable.worker.epoch,
-  durable.worker.started_at,
-  durable.worker.heartbeat_at,
-  durable.worker.idle_until,
-  durable.worker.drain_requested_at,
-  durable.worker.stopped_at,
-  (pg_catalog.clock_timestamp() - durable.worker.heartbeat_at) as since_heartbeat
-from durable.worker
-order by durable.worker.heartbeat_at desc
-fetch next :limit rows only;
+-- WorkerListSql.LIST[0]: WorkerListSql.WORKERS
 
 -- WorkerListSql.REQUEST[0]
 select pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697);
 
--- WorkerListSql.REQUEST[1]
+-- WorkerListSql.REQUEST[1]: WorkerListSql.SET_DRAINING
+
+-- WorkerListSql.SET_DRAINING
 update durable.worker
 set
   drain_requested_at = case
@@ -30,3 +19,18 @@ where (
   and durable.worker.stopped_at is null
 )
 returning durable.worker.worker_id;
+
+-- WorkerListSql.WORKERS
+select
+  durable.worker.worker_id,
+  durable.worker.display_name,
+  durable.worker.epoch,
+  durable.worker.started_at,
+  durable.worker.heartbeat_at,
+  durable.worker.idle_until,
+  durable.worker.drain_requested_at,
+  durable.worker.stopped_at,
+  (pg_catalog.clock_timestamp() - durable.worker.heartbeat_at) as since_heartbeat
+from durable.worker
+order by durable.worker.heartbeat_at desc
+fetch next :limit rows only;

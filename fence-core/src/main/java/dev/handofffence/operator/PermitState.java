@@ -1,12 +1,12 @@
 package dev.handofffence.operator;
 
-/** State of one permit (protocol section 2). */
+/** The state of a permit (protocol section 2). */
 public enum PermitState {
-  /** The effect may happen now. */
+  /** The attempt is running and may cause the effect. */
   ADMITTED,
-  /** There was none. */
+  /** The attempt had no effect. */
   NO_EFFECT,
-  /** It happened. */
+  /** The effect happened. */
   APPLIED,
   /** It is unknown whether the effect happened. */
   UNRESOLVED

@@ -1,37 +1,20 @@
 package dev.handofffence.operator;
 
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One permit: an attempt that was allowed to reach the provider. Times are the database's.
+ * A permit: the record that an attempt may call the provider. Times use the database clock.
  *
- * @param attempt number of the attempt that it was given to
- * @param leaseGeneration of the claim that it was given to
+ * @param attempt the attempt number
+ * @param leaseGeneration the lease generation of the attempt
  * @param state what is known about the effect
- * @param grantedAt when it was committed
- * @param settledAt when the state was last decided; empty while the attempt runs
+ * @param grantedAt when the permit was granted
+ * @param settledAt when the outcome was last recorded; empty while the attempt is running
  */
 public record PermitView(
     int attempt,
     int leaseGeneration,
     PermitState state,
     Instant grantedAt,
-    Optional<Instant> settledAt) {
-
-  /**
-   * Checks the values.
-   *
-   * @param attempt number of the attempt that it was given to
-   * @param leaseGeneration of the claim that it was given to
-   * @param state what is known about the effect
-   * @param grantedAt when it was committed
-   * @param settledAt when the state was last decided; empty while the attempt runs
-   */
-  public PermitView {
-    Objects.requireNonNull(state, "state");
-    Objects.requireNonNull(grantedAt, "grantedAt");
-    Objects.requireNonNull(settledAt, "settledAt");
-  }
-}
+    Optional<Instant> settledAt) {}

@@ -1,9 +1,9 @@
 package dev.handofffence.operator;
 
-/** Whether a scope may be used (protocol section 1). */
+/** The state of a scope (protocol section 1). */
 public enum ScopeState {
-  /** Work is accepted and run. */
+  /** Jobs can be enqueued and run. */
   ACTIVE,
-  /** Disabled for good. */
+  /** The scope is permanently disabled. */
   DISABLED
 }

@@ -1,17 +1,16 @@
 package dev.handofffence.operator;
 
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One scope, with its last change: its first use, or that it was disabled.
+ * A snapshot of a scope.
  *
- * @param scope the tenant
- * @param state whether it may be used
- * @param changedAt when it was first used or disabled
- * @param changedBy who disabled it
- * @param changeReason why it was disabled
+ * @param scope the name of the scope
+ * @param state whether it is active or disabled
+ * @param changedAt when it was disabled, or otherwise when it was first used
+ * @param changedBy who disabled it; empty if it is active
+ * @param changeReason why it was disabled; empty if it is active
  */
 public record ScopeView(
     String scope,
@@ -20,24 +19,7 @@ public record ScopeView(
     Optional<String> changedBy,
     Optional<String> changeReason) {
 
-  /**
-   * Checks the values.
-   *
-   * @param scope the tenant
-   * @param state whether it may be used
-   * @param changedAt when it was first used or disabled
-   * @param changedBy who disabled it
-   * @param changeReason why it was disabled
-   */
-  public ScopeView {
-    Objects.requireNonNull(scope, "scope");
-    Objects.requireNonNull(state, "state");
-    Objects.requireNonNull(changedAt, "changedAt");
-    Objects.requireNonNull(changedBy, "changedBy");
-    Objects.requireNonNull(changeReason, "changeReason");
-  }
-
-  /** Returns a text without scope, actor and reason, which may name people. */
+  /** Omits the scope, actor and reason, which may contain personal data. */
   @Override
   public String toString() {
     return "ScopeView[state=" + state + "]";

@@ -2,19 +2,19 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Problem;
 
-/** Why a Work is suspended (protocol section 1). */
+/** The reason why a job is suspended (protocol section 1). */
 public enum SuspendReason {
   /** An earlier permit is unresolved and no further attempt is allowed. */
   AMBIGUOUS_OUTCOME(Problem.AMBIGUOUS_OUTCOME),
-  /** The outcome of an effect is unknown and the reconciler or an operator has to look. */
+  /** The outcome is ambiguous and must be resolved by a reconciler or an operator. */
   RECONCILIATION_REQUIRED(Problem.AMBIGUOUS_OUTCOME),
-  /** The outcome of an effect is unknown and only an operator can tell. */
+  /** The outcome is ambiguous and must be resolved by an operator. */
   MANUAL_RESOLUTION(Problem.AMBIGUOUS_OUTCOME),
-  /** No registered executor can run it. */
+  /** Workers repeatedly failed to decode the payload. */
   CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
-  /** Its scope was disabled. */
+  /** The job's scope is disabled. */
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
-  /** It belongs to an earlier epoch and was not released yet. */
+  /** The job belongs to an earlier epoch and has not been released. */
   EPOCH_CHANGED(Problem.EPOCH_MISMATCH);
 
   private final Problem problem;
@@ -23,7 +23,7 @@ public enum SuspendReason {
     this.problem = problem;
   }
 
-  /** {@return the catalog entry that says what to do about it} */
+  /** {@return the problem that describes this reason and its fix} */
   public Problem problem() {
     return problem;
   }

@@ -4,20 +4,23 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Payload and result of a Work: data of the application, which some people on call may not read.
+ * The application data of a job. It is separate from {@link WorkView} so that tools can restrict
+ * access to it.
  */
 public interface WorkContent {
 
-  /** Returns the format of the payload: {@code json}, {@code text}, {@code bytes} or another. */
+  /** {@return the payload format: {@code json}, {@code text}, {@code bytes} or a custom format} */
   String payloadFormat();
 
+  /** {@return the encoded payload} */
   byte[] payload();
 
-  /** Returns the format of the result, as {@link #payloadFormat}. */
+  /** {@return the result format, as in {@link WorkView#resultFormat}} */
   String resultFormat();
 
-  /** Returns what the provider answered; empty unless the Work succeeded with a result. */
+  /** {@return the encoded result; empty unless the job succeeded with a result} */
   Optional<byte[]> result();
 
+  /** {@return the headers that the job was enqueued with} */
   Map<String, String> headers();
 }

@@ -3,21 +3,27 @@ package dev.handofffence.operator;
 import java.util.List;
 
 /**
- * One Work without the application's classes, with what led to its state.
+ * A job with its permits and history.
  *
- * @param work how it stands
- * @param permits the last hundred attempts that were allowed to reach the provider, oldest first
- * @param history the last hundred entries, oldest first
+ * @param work the snapshot of the job
+ * @param permits the last 100 permits, oldest first
+ * @param history the last 100 history entries, oldest first
  */
 public record WorkDetails(WorkView work, List<PermitView> permits, List<WorkHistoryEntry> history) {
 
-  /** Copies the lists. */
+  /**
+   * Creates an instance with immutable copies of the lists.
+   *
+   * @param work the job
+   * @param permits its permits
+   * @param history its history
+   */
   public WorkDetails {
     permits = List.copyOf(permits);
     history = List.copyOf(history);
   }
 
-  /** Returns the view's text, which names no customer. */
+  /** Omits the history, which may contain personal data. */
   @Override
   public String toString() {
     return work.toString();

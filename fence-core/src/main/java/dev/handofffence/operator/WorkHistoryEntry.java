@@ -1,19 +1,18 @@
 package dev.handofffence.operator;
 
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One entry of a Work's history: a step of its life, an operator's decision, or a late report that
- * changed nothing ({@code late_outcome}).
+ * An entry in a job's history: a state change, an operator command, or a late outcome that was
+ * recorded but not applied ({@code late_outcome}).
  *
- * @param recordedAt when it was written
- * @param event what happened, such as {@code permitted}
- * @param leaseGeneration of the claim that it belongs to; zero before the first
- * @param code the executor's code, the limit that applied, or the reason of a suspension
- * @param actor who decided; present for commands
- * @param reason why; present for commands
+ * @param recordedAt when the event occurred, by the database clock
+ * @param event the event type, such as {@code permitted}
+ * @param leaseGeneration the lease generation at that time; zero before the first claim
+ * @param code the outcome code, the exceeded limit or the suspend reason
+ * @param actor who issued the command; empty for other events
+ * @param reason the reason for the command or suspension, if any
  */
 public record WorkHistoryEntry(
     Instant recordedAt,
@@ -23,25 +22,7 @@ public record WorkHistoryEntry(
     Optional<String> actor,
     Optional<String> reason) {
 
-  /**
-   * Checks the values.
-   *
-   * @param recordedAt when it was written
-   * @param event what happened, such as {@code permitted}
-   * @param leaseGeneration of the claim that it belongs to; zero before the first
-   * @param code the executor's code, the limit that applied, or the reason of a suspension
-   * @param actor who decided; present for commands
-   * @param reason why; present for commands
-   */
-  public WorkHistoryEntry {
-    Objects.requireNonNull(recordedAt, "recordedAt");
-    Objects.requireNonNull(event, "event");
-    Objects.requireNonNull(code, "code");
-    Objects.requireNonNull(actor, "actor");
-    Objects.requireNonNull(reason, "reason");
-  }
-
-  /** Returns a text without actor and reason, which may name people. */
+  /** Omits the actor and reason, which may contain personal data. */
   @Override
   public String toString() {
     return "WorkHistoryEntry[" + event + code.map(c -> ":" + c).orElse("") + "]";

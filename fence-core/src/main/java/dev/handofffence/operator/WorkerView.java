@@ -2,20 +2,19 @@ package dev.handofffence.operator;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One worker as the store knows it. Times are the database's.
+ * A snapshot of a registered worker. Times use the database clock.
  *
- * @param workerId the id under which it owns leases
- * @param displayName what it calls itself
- * @param epoch the epoch that it works in
- * @param startedAt when this process registered
- * @param sinceHeartbeat how long ago it last reported
- * @param drainRequestedAt present when an operator asked it to take no more Work
- * @param stoppedAt present when it stopped in good order
+ * @param workerId the ID under which the worker holds leases
+ * @param displayName the name of the worker
+ * @param epoch the epoch in which it started
+ * @param startedAt when it registered
+ * @param sinceHeartbeat the time since its last heartbeat
+ * @param drainRequestedAt when an operator drained it; empty if it is not draining
+ * @param stoppedAt when it shut down gracefully; empty if it is running or has crashed
  */
 public record WorkerView(
     UUID workerId,
@@ -24,26 +23,4 @@ public record WorkerView(
     Instant startedAt,
     Duration sinceHeartbeat,
     Optional<Instant> drainRequestedAt,
-    Optional<Instant> stoppedAt) {
-
-  /**
-   * Checks the values.
-   *
-   * @param workerId the id under which it owns leases
-   * @param displayName what it calls itself
-   * @param epoch the epoch that it works in
-   * @param startedAt when this process registered
-   * @param sinceHeartbeat how long ago it last reported
-   * @param drainRequestedAt present when an operator asked it to take no more Work
-   * @param stoppedAt present when it stopped in good order
-   */
-  public WorkerView {
-    Objects.requireNonNull(workerId, "workerId");
-    Objects.requireNonNull(displayName, "displayName");
-    Objects.requireNonNull(epoch, "epoch");
-    Objects.requireNonNull(startedAt, "startedAt");
-    Objects.requireNonNull(sinceHeartbeat, "sinceHeartbeat");
-    Objects.requireNonNull(drainRequestedAt, "drainRequestedAt");
-    Objects.requireNonNull(stoppedAt, "stoppedAt");
-  }
-}
+    Optional<Instant> stoppedAt) {}

@@ -1,4 +1,7 @@
-/** For those who decide about Work: operators and the tools that they use. */
+/**
+ * Queries and commands for operators. The entry point is {@link
+ * dev.handofffence.operator.WorkOperator}.
+ */
 @NullMarked
 package dev.handofffence.operator;
 

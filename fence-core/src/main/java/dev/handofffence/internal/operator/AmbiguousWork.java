@@ -10,7 +10,7 @@ import dev.handofffence.internal.sql.Row;
 import java.util.Map;
 import java.util.UUID;
 
-/** A suspended Work that was taken to ask its provider about. */
+/** A suspended job that a worker has claimed for reconciliation. */
 public final class AmbiguousWork {
 
   private final UUID workId;
@@ -29,7 +29,6 @@ public final class AmbiguousWork {
     return workId;
   }
 
-  /** Returns the name of the contract that it was accepted with. */
   public String contractName() {
     return row.get(CONTRACT.NAME);
   }
@@ -42,7 +41,6 @@ public final class AmbiguousWork {
     return row.get(CONTRACT.PAYLOAD_FORMAT);
   }
 
-  /** Returns the idempotency key that it was accepted with. */
   public String key() {
     return row.get(WORK.IDEMPOTENCY_KEY);
   }
@@ -51,17 +49,18 @@ public final class AmbiguousWork {
     return Headers.of(row.get(WORK.HEADERS));
   }
 
-  /** Returns the payload; not a copy. */
+  /** Returns the payload without copying it. */
   public byte[] payload() {
     return row.get(WORK.PAYLOAD);
   }
 
-  /** Returns the number of its last attempt. */
   public int attempt() {
     return row.get(DISPATCH.ATTEMPT);
   }
 
-  /** Returns what the answer rests on: expect it in the command. */
+  /**
+   * Returns the revision at claim time. The reconciliation result applies only to this revision.
+   */
   public long revision() {
     return row.get(DISPATCH.REVISION);
   }

@@ -14,72 +14,66 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
-/** Carries one decision out for any number of Works, in transactions of their own. */
+/** Applies one command to any number of jobs, in one transaction per batch. */
 final class BulkCommand {
 
-  private final DataSource login;
+  private final DataSource dataSource;
   private final StoreIdentity store;
-  private final Proposal proposal;
-  private final AuditInfo decision;
+  private final CommandSpec spec;
+  private final AuditInfo audit;
   private final WorkFilter filter;
-  private final boolean isDry;
+  private final boolean dryRun;
 
-  /**
-   * Keeps the values.
-   *
-   * @param filter by which the Works were found
-   */
   BulkCommand(
-      DataSource login,
+      DataSource dataSource,
       StoreIdentity store,
-      Proposal proposal,
-      AuditInfo decision,
+      CommandSpec spec,
+      AuditInfo audit,
       WorkFilter filter,
-      boolean isDry) {
-    this.login = login;
+      boolean dryRun) {
+    this.dataSource = dataSource;
     this.store = store;
-    this.proposal = proposal;
-    this.decision = decision;
+    this.spec = spec;
+    this.audit = audit;
     this.filter = filter;
-    this.isDry = isDry;
+    this.dryRun = dryRun;
   }
 
   /**
-   * Decides about Works of one scope. One that stays locked holds up the others only until they are
-   * decided about without it.
+   * Applies the command to jobs of one scope. After a lock timeout, the batch is bisected so that
+   * only the locked jobs are refused.
    */
-  CommandResult decide(List<WorkView> works) {
+  CommandResult execute(List<WorkView> jobs) {
     try {
-      return tryAll(works);
+      return executeBatch(jobs);
     } catch (FenceException e) {
       if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
         throw e;
-      } else if (works.size() == 1) {
+      } else if (jobs.size() == 1) {
         return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
       }
-      int half = works.size() / 2;
-      return decide(works.subList(0, half)).plus(decide(works.subList(half, works.size())));
+      int half = jobs.size() / 2;
+      return execute(jobs.subList(0, half)).plus(execute(jobs.subList(half, jobs.size())));
     }
   }
 
-  private CommandResult tryAll(List<WorkView> works) {
+  private CommandResult executeBatch(List<WorkView> jobs) {
     Map<UUID, OptionalLong> revisions =
-        works.stream().collect(Collectors.toMap(WorkView::workId, this::revision));
-    CommandBatch decisions =
-        new CommandBatch(store, proposal, decision, works.get(0).scope(), revisions);
-    return isDry ? decisions.tryOut(login) : decisions.carryOut(login);
+        jobs.stream().collect(Collectors.toMap(WorkView::workId, this::revision));
+    CommandBatch batch = new CommandBatch(store, spec, audit, jobs.get(0).scope(), revisions);
+    return dryRun ? batch.dryRun(dataSource) : batch.execute(dataSource);
   }
 
   /**
-   * Returns the only revision that a Work may have. One that was found by its state or code may no
-   * longer match when its turn comes; one that a person has named may be cancelled as it is then.
+   * Returns the revision that the job must still have. A job selected by state or code may stop
+   * matching before it is locked. A job selected by ID or key can be canceled at any revision.
    */
   private OptionalLong revision(WorkView work) {
     if (filter.revision().isPresent()) {
       return OptionalLong.of(filter.revision().get());
     }
     boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
-    return isNamed && !proposal.restsOnARevision()
+    return isNamed && !spec.checksRevision()
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());
   }

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** Cancels Work for the application, which names no person, with the runtime's login. */
+/** Cancels a job on behalf of the application, using the runtime role. */
 public final class Cancellation {
 
   private static final String READ_ONLY = "25006";
@@ -24,64 +24,59 @@ public final class Cancellation {
   private final StoreIdentity store;
   private final DataSource runtime;
 
-  /**
-   * Opens nothing.
-   *
-   * @param runtime connections of the runtime role, for cancellation in a transaction of its own
-   */
   public Cancellation(StoreIdentity store, DataSource runtime) {
     this.store = store;
     this.runtime = runtime;
   }
 
   /**
-   * Cancels, or records the request. Work that has ended is left as it is, and counted as refused.
+   * Cancels a job, or records the request, in a new transaction. A finished job is refused.
    *
-   * @throws dev.handofffence.FenceException DUR118 when the Work stays locked
+   * @throws dev.handofffence.FenceException DUR118 on a lock timeout
    */
   public CommandResult cancel(String scope, UUID work) {
-    return decisions(scope, work).carryOut(runtime);
+    return batch(scope, work).execute(runtime);
   }
 
-  /** Does the same in the caller's transaction. */
+  /** Cancels a job, or records the request, in the caller's transaction. */
   public CommandResult cancel(Connection transaction, String scope, UUID work) {
     CallersTransaction.require(transaction);
-    return Refusable.run(
+    return LockTimeouts.translate(
         () -> {
           try {
-            return inSavepoint(transaction, decisions(scope, work));
+            return inSavepoint(transaction, batch(scope, work));
           } catch (SQLException e) {
             if (READ_ONLY.equals(e.getSQLState())) {
               throw CallersTransaction.required("the transaction is read-only");
             }
-            throw SqlFailure.ofStatement("Cancelling Work", e);
+            throw SqlFailure.ofStatement("Canceling a job", e);
           }
         });
   }
 
-  private CommandBatch decisions(String scope, UUID work) {
-    AuditInfo decision =
-        AuditInfo.reason("cancelled by the application")
+  private CommandBatch batch(String scope, UUID work) {
+    AuditInfo audit =
+        AuditInfo.reason("canceled by the application")
             .actor("application")
             .commandId(UUID.randomUUID().toString());
     return new CommandBatch(
-        store, Proposal.cancel(), decision, scope, Map.of(work, OptionalLong.empty()));
+        store, CommandSpec.cancel(), audit, scope, Map.of(work, OptionalLong.empty()));
   }
 
-  private static CommandResult inSavepoint(Connection transaction, CommandBatch decisions)
+  private static CommandResult inSavepoint(Connection transaction, CommandBatch batch)
       throws SQLException {
     Row caller =
         new RoundTrip()
             .add(CallersSavepointSql.ENTER, new Binds())
             .send(transaction, null)
-            .get(0)
-            .get(0);
+            .of(CallersSavepointSql.SETTINGS)
+            .single();
     CommandResult result;
     try {
       requireReadCommitted(caller.get(CallersSavepointSql.ISOLATION));
-      result = decisions.carryOut(transaction, CommandSql.BEGIN_CALLERS);
+      result = batch.execute(transaction, CommandSql.BEGIN_CALLERS);
     } catch (SQLException | RuntimeException failure) {
-      undo(transaction, failure);
+      CallersSavepointSql.SAVEPOINT.undo(transaction, failure);
       throw failure;
     }
     leave(
@@ -98,15 +93,8 @@ public final class Cancellation {
   }
 
   private static void leave(Connection transaction, Script script, Row caller) throws SQLException {
-    Binds binds = new Binds().set("callers_scopes", caller.get(CallersSavepointSql.SCOPES));
+    Binds binds =
+        new Binds().set(CallersSavepointSql.CALLERS_SCOPES, caller.get(CallersSavepointSql.SCOPES));
     new RoundTrip().add(script, binds).send(transaction, null);
-  }
-
-  private static void undo(Connection transaction, Exception failure) {
-    try {
-      new RoundTrip().add(CallersSavepointSql.UNDO, new Binds()).send(transaction, null);
-    } catch (SQLException e) {
-      failure.addSuppressed(e);
-    }
   }
 }

@@ -5,62 +5,60 @@ import dev.handofffence.internal.store.CanonicalDigest;
 import dev.handofffence.operator.AuditInfo;
 import java.security.MessageDigest;
 import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
 
-/**
- * A decision as the store remembers it, so that repeating it is harmless. It is kept under an id
- * for each Work that it has changed.
- */
+/** The identity of a command. It is stored for each changed job, which makes repeats idempotent. */
 final class Command {
 
   private static final String PURPOSE = "handoff-fence-command-1";
 
   private final CommandKind kind;
   private final String scope;
-  private final AuditInfo decision;
+  private final AuditInfo audit;
   private final byte[] fingerprint;
 
   /**
-   * Keeps the values.
+   * Creates a command.
    *
-   * @param decision a complete one
-   * @param content everything that is asked for beside the kind
+   * @param audit must have an actor and a command ID
+   * @param content the remaining arguments, for the fingerprint
    */
-  Command(CommandKind kind, String scope, AuditInfo decision, String content) {
+  Command(CommandKind kind, String scope, AuditInfo audit, String content) {
     this.kind = kind;
     this.scope = scope;
-    this.decision = decision;
-    this.fingerprint = fingerprint(kind, decision, content);
+    this.audit = audit;
+    this.fingerprint = fingerprint(kind, audit, content);
   }
 
-  static byte[] fingerprint(CommandKind kind, AuditInfo decision, String content) {
+  static byte[] fingerprint(CommandKind kind, AuditInfo audit, String content) {
     return new CanonicalDigest(PURPOSE)
         .text(kind.text())
-        .text(decision.commandId().orElseThrow())
-        .text(decision.actor().orElseThrow())
-        .text(decision.reason())
+        .text(audit.commandId().orElseThrow())
+        .text(audit.actor().orElseThrow())
+        .text(audit.reason())
         .text(content)
         .sum();
   }
 
-  /** Returns the id under which the decision about one Work is kept. */
+  /** Returns the ID under which the command is stored for one job. */
   String idFor(UUID work) {
-    return decision.commandId().orElseThrow() + ":" + work;
+    return audit.commandId().orElseThrow() + ":" + work;
   }
 
-  /** Whether it asks for the same as a command that was carried out; only its id is known to be. */
-  boolean hasFingerprint(byte[] performed) {
-    return MessageDigest.isEqual(performed, fingerprint);
+  /** Whether a stored command with the same ID also had the same arguments. */
+  boolean hasFingerprint(byte[] previous) {
+    return MessageDigest.isEqual(previous, fingerprint);
   }
 
-  /** Binds the command as one about these Works. */
-  Binds binds(Collection<UUID> works) {
-    return CommandPreambleSql.scope(scope)
-        .set("fingerprint", fingerprint)
-        .set("kind", kind.text())
-        .set("actor", decision.actor().orElseThrow())
-        .set("reason", decision.reason())
-        .set("work_ids", works.toArray(UUID[]::new))
-        .set("command_ids", works.stream().map(this::idFor).toArray(String[]::new));
+  Binds binds(Collection<UUID> jobs) {
+    List<CommandSql.Target> targets =
+        jobs.stream().map(work -> new CommandSql.Target(idFor(work), work)).toList();
+    return CommandSql.TARGETS
+        .bind(CommandPreambleSql.scope(scope), targets)
+        .set(CommandSql.FINGERPRINT, fingerprint)
+        .set(CommandSql.KIND, kind.text())
+        .set(CommandSql.ACTOR, audit.actor().orElseThrow())
+        .set(CommandSql.REASON, audit.reason());
   }
 }

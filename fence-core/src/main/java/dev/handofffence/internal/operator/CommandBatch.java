@@ -8,6 +8,7 @@ import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -24,66 +25,66 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** One decision about some Works of one scope, in one transaction. Immutable. */
+/** Applies a command to a batch of jobs of one scope, in one transaction. Immutable. */
 final class CommandBatch {
 
   private static final String READY = "ready";
 
   private final StoreIdentity store;
-  private final Proposal proposal;
+  private final CommandSpec spec;
   private final Command command;
-  private final Map<UUID, OptionalLong> works;
+  private final Map<UUID, OptionalLong> jobs;
 
   /**
-   * Makes the decision.
+   * Creates a batch.
    *
-   * @param decision a complete one
-   * @param works with the revisions on which it rests; those that have another one are left alone
+   * @param audit must have an actor and a command ID
+   * @param jobs the job IDs with their expected revisions, if any
    */
   CommandBatch(
       StoreIdentity store,
-      Proposal proposal,
-      AuditInfo decision,
+      CommandSpec spec,
+      AuditInfo audit,
       String scope,
-      Map<UUID, OptionalLong> works) {
+      Map<UUID, OptionalLong> jobs) {
     this.store = store;
-    this.proposal = proposal;
-    this.command = new Command(proposal.kind(), scope, decision, proposal.content());
-    this.works = works;
+    this.spec = spec;
+    this.command = new Command(spec.kind(), scope, audit, spec.content());
+    this.jobs = jobs;
   }
 
-  /** The Works that the proposal fits, and why it does not fit the others. */
-  private record Judgement(List<LockedWork> fit, Map<Problem, Long> refused) {
+  private record Evaluation(List<LockedWork> eligible, Map<Problem, Long> refused) {
 
-    CommandResult tally() {
-      return CommandResult.of(fit.size(), refused);
+    CommandResult result() {
+      return CommandResult.of(eligible.size(), refused);
     }
   }
 
   /**
-   * Decides in a transaction of its own.
+   * Executes the command in a new transaction.
    *
-   * @throws dev.handofffence.FenceException DUR118 when one of the Works stays locked
+   * @throws dev.handofffence.FenceException DUR118 on a lock timeout
    */
-  CommandResult carryOut(DataSource login) {
-    return Refusable.run(
+  CommandResult execute(DataSource dataSource) {
+    return LockTimeouts.translate(
         () ->
             OwnTransaction.run(
-                login, operation(), connection -> carryOut(connection, CommandSql.BEGIN)));
+                dataSource, operation(), connection -> execute(connection, CommandSql.BEGIN)));
   }
 
   /**
-   * Decides and records the commands.
+   * Executes and records the command in an open transaction.
    *
    * @param begin {@link CommandSql#BEGIN} or {@link CommandSql#BEGIN_CALLERS}
    */
-  CommandResult carryOut(Connection transaction, Script begin) throws SQLException {
-    Binds binds = command.binds(works.keySet());
-    Judgement judged =
-        judge(
+  CommandResult execute(Connection transaction, Script begin) throws SQLException {
+    Binds binds = command.binds(jobs.keySet());
+    Evaluation evaluation =
+        evaluate(
             new RoundTrip()
                 .add(begin, binds)
                 .add(CommandSql.LOCK_SCOPE, binds)
@@ -91,82 +92,84 @@ final class CommandBatch {
                 .add(CommandSql.READ, binds)
                 .add(DecisionSql.READ, binds)
                 .send(transaction, null));
-    if (!judged.fit.isEmpty()) {
-      carryOut(transaction, judged.fit);
+    if (!evaluation.eligible.isEmpty()) {
+      execute(transaction, evaluation.eligible);
     }
-    return judged.tally();
+    return evaluation.result();
   }
 
-  /** Judges without locks; writes nothing. */
-  CommandResult tryOut(DataSource login) {
-    Binds binds = command.binds(works.keySet());
+  /** Evaluates the command without locking or writing. */
+  CommandResult dryRun(DataSource dataSource) {
+    Binds binds = command.binds(jobs.keySet());
     return AutocommitConnection.with(
-        login,
+        dataSource,
         operation(),
         connection ->
-            judge(
+            evaluate(
                     new RoundTrip()
-                        .add(CommandSql.SHOW, binds)
+                        .add(CommandSql.PREAMBLE, binds)
                         .add(CommandSql.READ, binds)
                         .add(DecisionSql.READ, binds)
                         .send(connection, null))
-                .tally());
+                .result());
   }
 
   private String operation() {
-    return "The command " + proposal.kind().text();
+    return "The command " + spec.kind().text();
   }
 
-  private Judgement judge(List<Rows> results) {
-    CommandStart start = CommandStart.of(results, store);
-    Judgement judged = new Judgement(new ArrayList<>(), new EnumMap<>(Problem.class));
-    for (LockedWork work : results.get(3).map(DecisionSql::locked)) {
-      Row before = start.performed().get(command.idFor(work.id()));
-      Problem objection = null;
+  private Evaluation evaluate(Results results) {
+    CommandState start = CommandState.of(results, store);
+    Evaluation evaluation = new Evaluation(new ArrayList<>(), new EnumMap<>(Problem.class));
+    for (LockedWork work : results.of(DecisionSql.LOCKED_WORK).map(DecisionSql::locked)) {
+      Row before = start.previous().get(command.idFor(work.id()));
+      Problem refusal = null;
       if (before == null) {
-        objection = objection(work, start.scopeIsDisabled());
-        if (objection == null) {
-          judged.fit.add(work);
+        refusal = refusal(work, start.scopeIsDisabled());
+        if (refusal == null) {
+          evaluation.eligible.add(work);
         }
       } else if (!command.hasFingerprint(before.get(OPERATOR_COMMAND.FINGERPRINT))) {
-        objection = Problem.IDEMPOTENCY_CONFLICT;
+        refusal = Problem.IDEMPOTENCY_CONFLICT;
       }
-      if (objection != null) {
-        judged.refused.merge(objection, 1L, Long::sum);
+      if (refusal != null) {
+        evaluation.refused.merge(refusal, 1L, Long::sum);
       }
     }
-    return judged;
+    return evaluation;
   }
 
-  /** Returns why a Work must stay as it is; null when the proposal fits. */
-  private @Nullable Problem objection(LockedWork work, boolean scopeIsDisabled) {
-    OptionalLong revision = works.getOrDefault(work.id(), OptionalLong.empty());
-    boolean mayRunAgain = proposal.kind() == CommandKind.RETRY;
-    if (work.view().state() == WorkState.SUCCEEDED
-        || (work.hasEndedWithoutEffect() && !mayRunAgain)) {
+  /** Returns why the job is refused, or null if it is eligible. */
+  private @Nullable Problem refusal(LockedWork work, boolean scopeIsDisabled) {
+    OptionalLong revision = jobs.getOrDefault(work.id(), OptionalLong.empty());
+    boolean mayRunAgain = spec.kind() == CommandKind.RETRY;
+    if (work.view().state() == WorkState.SUCCEEDED || (work.isFailedOrCanceled() && !mayRunAgain)) {
       return Problem.WORK_TERMINAL;
     } else if (revision.isPresent() && revision.getAsLong() != work.view().revision()) {
       return Problem.REVISION_CONFLICT;
     }
-    return scopeIsDisabled && proposal.letsWorkRun()
+    return scopeIsDisabled && spec.makesRunnable()
         ? Problem.SCOPE_DISABLED
-        : proposal.objection().apply(work);
+        : spec.refusal().apply(work);
   }
 
-  private void carryOut(Connection transaction, List<LockedWork> fit) throws SQLException {
-    Predicate<LockedWork> isKept = proposal::keepsStateOf;
-    RoundTrip trip = new RoundTrip();
-    add(trip, DecisionSql.REVIVE, fit, LockedWork::hasEndedWithoutEffect);
-    add(trip, DecisionSql.DECIDE, fit, isKept.negate());
-    add(trip, DecisionSql.KEEP, fit, isKept);
-    add(trip, CommandSql.RECORD, fit, work -> true);
-    List<String> next = new ArrayList<>();
-    trip.send(transaction, null)
-        .forEach(rows -> next.addAll(rows.map(r -> r.get(TransitionSql.NEXT))));
-    if (next.size() != fit.size()) {
-      // The rows were locked and read by this transaction, so only a mistake of ours can lead here.
-      throw new IllegalStateException(
-          "A decision did not apply to the Work that was locked for it");
+  private void execute(Connection transaction, List<LockedWork> eligible) throws SQLException {
+    Predicate<LockedWork> isKept = spec::keepsStateOf;
+    RoundTrip roundTrip = new RoundTrip();
+    add(roundTrip, DecisionSql.REVIVE, eligible, LockedWork::isFailedOrCanceled);
+    add(roundTrip, DecisionSql.DECIDE, eligible, isKept.negate());
+    add(roundTrip, DecisionSql.KEEP, eligible, isKept);
+    add(roundTrip, CommandSql.RECORD, eligible, work -> true);
+    Results results = roundTrip.send(transaction, null);
+    List<String> next =
+        Stream.of(DecisionSql.CHANGE_STATE, DecisionSql.KEEP_STATE)
+            .flatMap(statement -> results.all(statement).stream())
+            .flatMap(Rows::stream)
+            .map(row -> row.get(TransitionSql.NEXT))
+            .toList();
+    if (next.size() != eligible.size()) {
+      // This transaction locked and read the rows, so a mismatch is a bug in the library.
+      throw new IllegalStateException("The command did not update every locked job");
     }
     if (next.contains(READY)) {
       new RoundTrip().add(CommandSql.WAKE, new Binds()).send(transaction, null);
@@ -174,18 +177,21 @@ final class CommandBatch {
   }
 
   private void add(
-      RoundTrip trip, Script script, List<LockedWork> fit, Predicate<LockedWork> which) {
-    List<UUID> ids = fit.stream().filter(which).map(LockedWork::id).toList();
+      RoundTrip roundTrip,
+      Script script,
+      List<LockedWork> eligible,
+      Predicate<LockedWork> condition) {
+    List<UUID> ids = eligible.stream().filter(condition).map(LockedWork::id).toList();
     if (!ids.isEmpty()) {
-      KnownResult result = proposal.result();
-      trip.add(
+      KnownResult result = spec.result();
+      roundTrip.add(
           script,
           command
               .binds(ids)
-              .set("decision", TransitionSql.text(proposal.decision()))
-              .set("result", new byte[][] {result == null ? null : result.bytes()})
-              .set("restored", proposal.wasRestored())
-              .set("affected", 1L));
+              .set(DecisionSql.DECISION, TransitionSql.text(spec.decision()))
+              .set(DecisionSql.RESULT_ARRAY, new byte[][] {result == null ? null : result.bytes()})
+              .set(DecisionSql.RESTORED, spec.wasRestored())
+              .set(CommandSql.AFFECTED, 1L));
     }
   }
 }

@@ -2,12 +2,10 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.STORE;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
@@ -16,30 +14,27 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Parts of the trips of operators: each trip is about one scope, most are about one Work. */
+/** Parameters and session settings shared by operator statements for a single scope. */
 final class CommandPreambleSql {
 
-  /** Key of the scope, and of its lock. */
+  /** The scope key, which is also the key of the scope's advisory lock. */
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
 
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
 
-  /** Stands for no Work, and is smaller than the id of any: binds cannot be null. */
+  /** Represents "no job", because bind values cannot be null. Sorts before every job ID. */
   static final UUID NO_WORK = new UUID(0, 0);
 
   static final Field<Integer> ACTIVE_EPOCH = field(select(STORE.EPOCH_NO).from(STORE));
 
-  /** Shows the scope's rows to the transaction. */
-  static final Field<String> SHOW_SCOPE =
-      SessionSettings.setLocally(
-          StoreSql.SCOPES,
-          inline("{").concat(SCOPE_KEY.cast(SQLDataType.VARCHAR)).concat(inline("}")));
+  /** Makes the scope visible to row-level security. */
+  static final Field<String> SET_SCOPE = StoreSql.setScope(SCOPE_KEY);
 
-  static final Statement SHOW = Statement.of(select(SHOW_SCOPE).select(StoreSql.plansByKeys()));
+  static final Statement PREAMBLE = Statement.of(select(SET_SCOPE).select(StoreSql.plansByKeys()));
 
   private CommandPreambleSql() {}
 
   static Binds scope(String scope) {
-    return new Binds().set("scope_key", ScopeKey.of(scope));
+    return new Binds().set(SCOPE_KEY, ScopeKey.of(scope));
   }
 }

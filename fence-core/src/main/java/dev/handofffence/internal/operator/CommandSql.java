@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.inline;
@@ -15,89 +14,103 @@ import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.internal.sql.GivenRows;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** The statements with which every command begins and ends. */
+/** The statements that begin and record a command. */
 final class CommandSql {
+
+  static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
+
+  static final Param<String> TEXT = param("text", SQLDataType.CLOB);
 
   static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
   static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
-  private static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
+  static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
 
-  private static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
+  static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
-  private static final Param<String[]> COMMAND_IDS =
-      GivenRows.array("command_ids", SQLDataType.VARCHAR);
-  private static final Param<UUID[]> WORK_IDS = GivenRows.array("work_ids", SQLDataType.UUID);
-  private static final GivenRows EACH = GivenRows.of("each_work", COMMAND_IDS, WORK_IDS);
+  /** The ID under which a command is stored for one job. */
+  record Target(String commandId, UUID workId) {}
 
-  /** An open handoff holds its Work for about as long as its application allows. */
-  private static final String PATIENCE = "10s";
+  private static final ArrayColumn<Target, String> COMMAND_IDS =
+      ArrayColumn.of("target", "command_id", SQLDataType.VARCHAR, Target::commandId);
+  static final ArrayColumn<Target, UUID> WORK_IDS =
+      ArrayColumn.of("target", "work_id", SQLDataType.UUID, Target::workId);
+  static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
 
-  /** Begins a transaction of the library's own. */
+  static final Field<Boolean> VALID_JSON = Columns.named("valid_json", SQLDataType.BOOLEAN);
+  static final Field<Long> CHANGED = count().cast(SQLDataType.BIGINT).as("changed");
+
+  /** Allows for an open handoff, which locks its job until the application commits. */
+  private static final String LOCK_TIMEOUT = "10s";
+
+  /** Prepares a transaction that the library owns. */
   static final Script BEGIN =
       Script.of(
           Statement.of(
               select(
-                      SessionSettings.setLocally("lock_timeout", inline(PATIENCE)),
+                      SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
                       StoreSql.flushesCommit(true),
                       StoreSql.EPOCH_LOCK,
-                      CommandPreambleSql.SHOW_SCOPE)
+                      CommandPreambleSql.SET_SCOPE)
                   .select(StoreSql.plansByKeys())));
 
-  /** The same in the caller's transaction, whose settings are the caller's. */
+  /** Prepares the caller's transaction without changing its timeouts. */
   static final Script BEGIN_CALLERS =
-      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, CommandPreambleSql.SHOW_SCOPE)));
+      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, CommandPreambleSql.SET_SCOPE)));
 
-  /** Begins a trip that only judges. */
-  static final Script SHOW = Script.of(CommandPreambleSql.SHOW);
+  /** Prepares a dry run. */
+  static final Script PREAMBLE = Script.of(CommandPreambleSql.PREAMBLE);
 
-  /** Says whether a text is JSON. */
-  static final Script IS_JSON =
-      Script.of(
-          Statement.ofRows(
-              select(
-                  SessionSettings.function(
-                      "pg_input_is_valid",
-                      SQLDataType.BOOLEAN,
-                      param("text", SQLDataType.CLOB),
-                      inline("json")))));
+  static final Statement VALIDATE_JSON =
+      Statement.ofRows(
+          select(
+              SessionSettings.function(
+                      "pg_input_is_valid", SQLDataType.BOOLEAN, TEXT, inline("json"))
+                  .as(VALID_JSON)));
 
-  /** Keeps the scope from being disabled meanwhile. */
+  static final Script IS_JSON = Script.of(VALIDATE_JSON);
+
+  /** Prevents the scope from being disabled concurrently. */
   static final Script LOCK_SCOPE =
       Script.of(Statement.of(select(SessionSettings.lockShared(CommandPreambleSql.SCOPE_KEY))));
 
-  /** Reads the store, what was performed under the ids of the command, and the scope. */
-  static final Script READ =
-      Script.of(
-          StoreSql.READ,
-          Statement.ofRows(
-              select(
-                      OPERATOR_COMMAND.COMMAND_ID,
-                      OPERATOR_COMMAND.FINGERPRINT,
-                      OPERATOR_COMMAND.AFFECTED)
-                  .from(OPERATOR_COMMAND)
-                  .where(OPERATOR_COMMAND.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-                  .and(OPERATOR_COMMAND.COMMAND_ID.eq(any(COMMAND_IDS)))),
-          Statement.ofRows(
-              select(SCOPE.DISABLED_AT)
-                  .from(SCOPE)
-                  .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))));
+  static final Statement PREVIOUS_COMMANDS =
+      Statement.ofRows(
+          select(
+                  OPERATOR_COMMAND.COMMAND_ID,
+                  OPERATOR_COMMAND.FINGERPRINT,
+                  OPERATOR_COMMAND.AFFECTED)
+              .from(OPERATOR_COMMAND)
+              .where(OPERATOR_COMMAND.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+              .and(OPERATOR_COMMAND.COMMAND_ID.eq(any(COMMAND_IDS.parameter()))));
 
-  /** Remembers a command, with one row for each Work. */
+  static final Statement SCOPE_STATE =
+      Statement.ofRows(
+          select(SCOPE.DISABLED_AT)
+              .from(SCOPE)
+              .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY)));
+
+  static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
+
+  /** Stores the command, with one row per job. */
   static final Script RECORD =
       Script.of(
           Statement.of(
@@ -114,37 +127,39 @@ final class CommandSql {
                   .select(
                       select(
                               CommandPreambleSql.SCOPE_KEY,
-                              EACH.column(COMMAND_IDS),
+                              COMMAND_IDS.field(),
                               FINGERPRINT,
                               KIND,
-                              nullif(EACH.column(WORK_IDS), inline(CommandPreambleSql.NO_WORK)),
+                              nullif(WORK_IDS.field(), inline(CommandPreambleSql.NO_WORK)),
                               ACTOR,
                               REASON,
-                              param("affected", SQLDataType.BIGINT))
-                          .from(EACH.table()))));
+                              AFFECTED)
+                          .from(TARGETS.table()))));
+
+  static final Statement COUNT_CHANGED =
+      Statement.ofRows(
+          select(CHANGED)
+              .from(SearchSql.GIVEN_SCOPES)
+              .join(OPERATOR_COMMAND)
+              .on(OPERATOR_COMMAND.SCOPE_KEY.eq(SearchSql.GIVEN))
+              .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
+              .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
+              .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT)));
 
   /**
-   * Counts the Works that a decision has changed: its id and a colon begin their commands, and a
-   * semicolon is what follows the colon.
+   * Counts the jobs that a command has changed. Stored IDs have the form {@code commandId:workId};
+   * the range ends at the semicolon, which follows the colon in ASCII.
    */
-  static final Script COUNT =
-      Script.of(
-          SearchSql.SHOW,
-          Statement.ofRows(
-              select(count().cast(SQLDataType.BIGINT))
-                  .from(SearchSql.GIVEN_SCOPES)
-                  .join(OPERATOR_COMMAND)
-                  .on(OPERATOR_COMMAND.SCOPE_KEY.eq(SearchSql.GIVEN))
-                  .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
-                  .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
-                  .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))));
+  static final Script COUNT = Script.of(SearchSql.PREAMBLE, COUNT_CHANGED);
 
-  /** For commands that have made Work due. */
+  /** Notifies idle workers after a command has made jobs due. */
   static final Script WAKE = Script.of(WakeSql.NOTIFY_IF_IDLE);
 
-  /** One entry of the history for each Work that a step has decided about. */
-  static CommonTableExpression<?> tell(String decided, Field<Instant> at, Field<String> code) {
-    return name("explained")
+  /** Inserts a history entry for each row of {@code changed}. */
+  static CommonTableExpression<?> insertHistory(
+      Table<?> changed, Field<Instant> at, Field<String> code) {
+
+    return name("audit")
         .as(
             insertInto(
                     WORK_EVENT,
@@ -160,13 +175,13 @@ final class CommandSql {
                     select(
                             at,
                             CommandPreambleSql.SCOPE_KEY,
-                            column(decided, DISPATCH.LEASE_GENERATION),
-                            column(decided, DISPATCH.WORK_ID),
+                            column(changed, DISPATCH.LEASE_GENERATION),
+                            column(changed, DISPATCH.WORK_ID),
                             KIND,
                             code,
                             ACTOR,
                             REASON)
-                        .from(cte(decided)))
+                        .from(changed))
                 .returning(WORK_EVENT.WORK_ID));
   }
 

@@ -11,12 +11,12 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.min;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -33,34 +33,36 @@ import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts the Works of several scopes that have not succeeded. */
+/** Counts the jobs that have not succeeded in a batch of scopes. */
 final class CountSql {
 
-  private static final Field<String> STATE = field(name("state"), SQLDataType.CLOB);
-  private static final Field<String> CODE = field(name("code"), SQLDataType.CLOB);
+  private static final Field<String> STATE = Columns.named("state", SQLDataType.CLOB);
+  private static final Field<String> CODE = Columns.named("code", SQLDataType.CLOB);
   private static final Field<Long> NUMBER = count().cast(SQLDataType.BIGINT).as("number");
-  private static final Field<Instant> SINCE = field(name("since"), SQLDataType.INSTANT);
+  private static final Field<Instant> SINCE = Columns.named("since", SQLDataType.INSTANT);
   private static final Field<Duration> AGE =
       field(
               "({0} - {1})",
               CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), min(SINCE))
           .as("age");
 
-  static final Script COUNT = Script.of(SearchSql.SHOW, counts());
+  static final Statement COUNTS = counts();
+
+  static final Script COUNT = Script.of(SearchSql.PREAMBLE, COUNTS);
 
   private CountSql() {}
 
   private static Statement counts() {
-    Table<?> works = unended().unionAll(withoutEffect()).asTable("works");
+    Table<?> jobs = unfinished().unionAll(withoutEffect()).asTable("jobs");
     return Statement.ofRows(
         select(CONTRACT.NAME, STATE, CODE, NUMBER, AGE)
-            .from(SearchSql.GIVEN_SCOPES, lateral(works))
+            .from(SearchSql.GIVEN_SCOPES, lateral(jobs))
             .join(CONTRACT)
-            .on(CONTRACT.CONTRACT_KEY.eq(column("works", CONTRACT.CONTRACT_KEY)))
+            .on(CONTRACT.CONTRACT_KEY.eq(column(jobs, CONTRACT.CONTRACT_KEY)))
             .groupBy(CONTRACT.NAME, STATE, CODE));
   }
 
-  private static Select<Record4<Long, String, String, Instant>> unended() {
+  private static Select<Record4<Long, String, String, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
     Condition isOld = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
     Field<String> lastCode =

@@ -9,7 +9,6 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
 import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.JooqCompat.notExists;
 import static org.jooq.impl.DSL.any;
@@ -35,6 +34,7 @@ import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.generated.tables.Permit;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.dispatch.TransitionSql;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -57,95 +57,95 @@ import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Decisions about Works of one scope, one or many: they are locked first, and judged and written by
- * later statements.
+ * Locks, reads and updates the jobs of one scope for a command. Reading is a separate statement, so
+ * it sees changes committed during the lock wait.
  */
 final class DecisionSql {
 
-  private static final Param<UUID[]> IDS = param("work_ids", SQLDataType.UUID.array());
-  private static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
+  static final Param<byte[][]> RESULT_ARRAY = param("result", SQLDataType.BLOB.array());
 
-  /**
-   * Whether the store may have been restored since the last epoch: then its permits prove nothing.
-   */
-  private static final Param<Boolean> RESTORED = param("restored", SQLDataType.BOOLEAN);
+  private static final Param<UUID[]> IDS = CommandSql.WORK_IDS.parameter();
+  static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
 
-  /** An array of one, which may be null. */
-  private static final Field<byte[]> RESULT =
-      field("({0})[1]", SQLDataType.BLOB, param("result", SQLDataType.BLOB.array()));
+  /** Whether commits may have been lost. If so, a missing permit does not rule out an effect. */
+  static final Param<Boolean> RESTORED = param("restored", SQLDataType.BOOLEAN);
+
+  /** Bound as a one-element array, because the result may be null. */
+  private static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
 
-  private static final Field<Boolean> IS_OF_OLD_EPOCH =
+  private static final Field<Boolean> HAS_OLD_EPOCH =
       isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
   private static final Field<Boolean> DEADLINE_HAS_PASSED =
       isTrue("deadline_passed", WORK_STATE.DEADLINE_AT.le(NOW));
-  private static final Field<Boolean> LAST_START_HAS_PASSED =
+  private static final Field<Boolean> START_DEADLINE_HAS_PASSED =
       isTrue(
-          "last_start_passed",
+          "start_deadline_passed",
           coalesce(
                   WORK_STATE.START_DEADLINE_AT,
                   Times.plus(WORK_STATE.ENQUEUED_AT, CONTRACT.MAX_AGE))
               .le(NOW));
 
-  /** Locks the Works and then their rows of dispatch, both in order. */
+  /** Locks the work rows and then the dispatch rows, each in ID order. */
   static final Script LOCK =
       Script.of(
           Statement.of(ordered(WORK.WORK_ID, WORK.SCOPE_KEY).forNoKeyUpdate()),
           Statement.of(ordered(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY).forUpdate()));
 
-  /** Reads what was locked. */
-  static final Script READ =
-      Script.of(
-          Statement.ofRows(
-              WorkViewSql.ofWorks(
-                  WORK_STATE.WORK_ID.eq(any(IDS)),
-                  IS_OF_OLD_EPOCH,
-                  DEADLINE_HAS_PASSED,
-                  LAST_START_HAS_PASSED)));
+  static final Statement LOCKED_WORK =
+      Statement.ofRows(
+          WorkViewSql.ofScope(
+              WORK_STATE.WORK_ID.eq(any(IDS)),
+              HAS_OLD_EPOCH,
+              DEADLINE_HAS_PASSED,
+              START_DEADLINE_HAS_PASSED));
 
-  /** Gives Works that ended without an effect a row of dispatch again, suspended. */
-  static final Script REVIVE = Script.of(revive(), tellEnds(), reopen());
+  static final Script READ = Script.of(LOCKED_WORK);
 
-  private static final TransitionSql TRANSITION = new TransitionSql(held());
+  /** Recreates the dispatch rows of failed and canceled jobs, in the suspended state. */
+  static final Script REVIVE = Script.of(revive(), archiveFinalState(), reopen());
 
-  /**
-   * Decides by the rules. Returns {@link TransitionSql#NEXT} of each Work: its state, or the reason
-   * of its suspension.
-   */
-  static final Script DECIDE = Script.of(decide());
+  private static final TransitionSql TRANSITION = new TransitionSql(lockedRows());
 
-  /** Records a decision in rows whose state stays. Returns the same as {@link #DECIDE}. */
-  static final Script KEEP = Script.of(keep());
+  static final Statement CHANGE_STATE = decide();
+
+  /** Applies the transition table. Returns {@link TransitionSql#NEXT} for each job. */
+  static final Script DECIDE = Script.of(CHANGE_STATE);
+
+  static final Statement KEEP_STATE = keep();
+
+  /** Records a command without changing state. Returns {@link TransitionSql#NEXT} for each job. */
+  static final Script KEEP = Script.of(KEEP_STATE);
 
   private DecisionSql() {}
 
   static LockedWork locked(Row row) {
     return new LockedWork(
         WorkViewSql.view(row),
-        row.get(IS_OF_OLD_EPOCH),
+        row.get(HAS_OLD_EPOCH),
         row.get(DEADLINE_HAS_PASSED),
-        row.get(LAST_START_HAS_PASSED));
+        row.get(START_DEADLINE_HAS_PASSED));
   }
 
   private static <R extends Record> SelectForUpdateStep<Record1<UUID>> ordered(
       TableField<R, UUID> id, TableField<R, Long> scopeKey) {
-    return select(id).from(id.getTable()).where(isTheirs(id, scopeKey)).orderBy(id);
+    return select(id).from(id.getTable()).where(isTarget(id, scopeKey)).orderBy(id);
   }
 
   private static Statement revive() {
-    Field<Integer> generation = field(name("last", "lease_generation"), SQLDataType.INTEGER);
-    Field<Integer> attempt = field(name("last", "attempt"), SQLDataType.INTEGER);
-    Field<Integer> epoch = field(name("last", "epoch_no"), SQLDataType.INTEGER);
     Table<?> last =
         select(
-                max(PERMIT.LEASE_GENERATION).as(generation),
-                max(PERMIT.ATTEMPT).as(attempt),
-                max(PERMIT.EPOCH_NO).as(epoch))
+                max(PERMIT.LEASE_GENERATION).as(PERMIT.LEASE_GENERATION),
+                max(PERMIT.ATTEMPT).as(PERMIT.ATTEMPT),
+                max(PERMIT.EPOCH_NO).as(PERMIT.EPOCH_NO))
             .from(PERMIT)
             .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
             .asTable("last");
+    Field<Integer> generation = column(last, PERMIT.LEASE_GENERATION);
+    Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
+    Field<Integer> epoch = column(last, PERMIT.EPOCH_NO);
     return Statement.of(
         insertInto(
                 DISPATCH,
@@ -178,8 +178,8 @@ final class DecisionSql {
                         inline(DispatchState.suspended),
                         inline(SuspendReason.ambiguous_outcome),
                         CONTRACT.NOTIFY_ON_COMPLETION,
-                        // Since then a restored store may have forgotten that it ran again. The
-                        // restored server's clock may be behind that of the old one.
+                        // A restore may have lost a later attempt. The permit's epoch is checked
+                        // too, because the restored server's clock may be behind.
                         field(
                             WORK.FINISHED_AT
                                 .lt(EPOCH.ACTIVATED_AT)
@@ -190,11 +190,11 @@ final class DecisionSql {
                     .join(EPOCH)
                     .on(EPOCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
                     .crossJoin(lateral(last))
-                    .where(isTheirs(WORK.WORK_ID, WORK.SCOPE_KEY))));
+                    .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }
 
-  /** The history reads an end from the row of work, which forgets it now. */
-  private static Statement tellEnds() {
+  /** Copies the final state to the history before it is cleared from the work row. */
+  private static Statement archiveFinalState() {
     return Statement.of(
         insertInto(
                 WORK_EVENT,
@@ -216,7 +216,7 @@ final class DecisionSql {
                     .join(DISPATCH)
                     .on(DISPATCH.SCOPE_KEY.eq(WORK.SCOPE_KEY))
                     .and(DISPATCH.WORK_ID.eq(WORK.WORK_ID))
-                    .where(isTheirs(WORK.WORK_ID, WORK.SCOPE_KEY))));
+                    .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }
 
   private static Statement reopen() {
@@ -227,23 +227,23 @@ final class DecisionSql {
             .set(WORK.DEADLINE_AT, inline(null, WORK.DEADLINE_AT))
             .set(WORK.REVISION, inline(null, WORK.REVISION))
             .set(WORK.CODE, inline(null, WORK.CODE))
-            .where(isTheirs(WORK.WORK_ID, WORK.SCOPE_KEY)));
+            .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY)));
   }
 
   private static Statement decide() {
-    List<CommonTableExpression<?>> steps = new ArrayList<>();
-    steps.addAll(TRANSITION.ctes());
-    steps.addAll(List.of(settlePermits(), permitByEvidence(), tell(TRANSITION.output().getName())));
+    List<CommonTableExpression<?>> ctes = new ArrayList<>(TRANSITION.ctes());
+
+    ctes.addAll(List.of(settlePermits(), permitByEvidence(), insertHistory(TRANSITION.output())));
     return Statement.ofRows(
-        with(steps).select(TRANSITION.output(TransitionSql.NEXT)).from(TRANSITION.output()));
+        with(ctes).select(TRANSITION.output(TransitionSql.NEXT)).from(TRANSITION.output()));
   }
 
-  /** The rows as the rules see them: of the active epoch from now on. */
-  private static CommonTableExpression<?> held() {
+  /** The input of the transition table: the dispatch rows, moved to the active epoch. */
+  private static CommonTableExpression<?> lockedRows() {
     Map<String, Field<?>> replaced =
         Map.of(
             DISPATCH.EPOCH_NO.getName(), CommandPreambleSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
-            DISPATCH.AMBIGUOUS.getName(), field(isInDoubt()).as(DISPATCH.AMBIGUOUS),
+            DISPATCH.AMBIGUOUS.getName(), field(isAmbiguous()).as(DISPATCH.AMBIGUOUS),
             DISPATCH.CANCEL_REQUESTED_AT.getName(),
                 cancelRequestedAt().as(DISPATCH.CANCEL_REQUESTED_AT));
     List<Field<?>> row =
@@ -267,10 +267,10 @@ final class DecisionSql {
                 .and(WORK.WORK_ID.eq(DISPATCH.WORK_ID))
                 .join(SCOPE)
                 .on(SCOPE.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
-                .where(isTheirs(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY)));
+                .where(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY)));
   }
 
-  private static Condition isInDoubt() {
+  private static Condition isAmbiguous() {
     return condition(DISPATCH.AMBIGUOUS)
         .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)));
   }
@@ -283,8 +283,8 @@ final class DecisionSql {
   }
 
   /**
-   * "Not applied" speaks for all attempts. "Applied" is kept at the last one that is unresolved;
-   * what became of the others stays unknown.
+   * "Not applied" settles all unresolved permits. "Applied" settles only the latest, because the
+   * outcome of earlier attempts remains unknown.
    */
   private static CommonTableExpression<?> settlePermits() {
     Condition isRefuted =
@@ -315,9 +315,9 @@ final class DecisionSql {
                 .returning(PERMIT.WORK_ID));
   }
 
-  /** The permit of an effect whose own was lost with a restored store. */
+  /** Inserts a permit for a confirmed effect whose original permit was lost in a restore. */
   private static CommonTableExpression<?> permitByEvidence() {
-    return name("made")
+    return name("recreated")
         .as(
             insertInto(
                     PERMIT,
@@ -365,7 +365,7 @@ final class DecisionSql {
         DISPATCH
             .STATE
             .eq(inline(DispatchState.suspended))
-            .and(isInDoubt())
+            .and(isAmbiguous())
             .and(CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution)));
     Field<String> next =
         coalesce(DISPATCH.REASON.cast(SQLDataType.CLOB), DISPATCH.STATE.cast(SQLDataType.CLOB));
@@ -374,17 +374,17 @@ final class DecisionSql {
             .as(
                 update(DISPATCH)
                     .set(DISPATCH.EPOCH_NO, CommandPreambleSql.ACTIVE_EPOCH)
-                    .set(DISPATCH.AMBIGUOUS, field(isInDoubt()))
+                    .set(DISPATCH.AMBIGUOUS, field(isAmbiguous()))
                     .set(DISPATCH.CANCEL_REQUESTED_AT, cancelRequestedAt())
                     .set(
                         DISPATCH.RECONCILE_AT,
                         when(
                             waits,
-                            coalesce(DISPATCH.RECONCILE_AT, ReconciliationSql.FIRST_ASKED_AT)))
+                            coalesce(DISPATCH.RECONCILE_AT, ReconciliationSql.FIRST_RECONCILE_AT)))
                     .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                     .from(CONTRACT)
                     .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
-                    .and(isTheirs(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY))
+                    .and(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY))
                     .returning(
                         DISPATCH.SCOPE_KEY,
                         DISPATCH.WORK_ID,
@@ -392,19 +392,19 @@ final class DecisionSql {
                         next.as(TransitionSql.NEXT),
                         NOW.as(TransitionSql.NOW)));
     return Statement.ofRows(
-        with(kept, tell("kept")).select(column("kept", TransitionSql.NEXT)).from(cte("kept")));
+        with(kept, insertHistory(kept)).select(column(kept, TransitionSql.NEXT)).from(kept));
   }
 
-  private static CommonTableExpression<?> tell(String decided) {
-    return CommandSql.tell(
-        decided, column(decided, TransitionSql.NOW), column(decided, TransitionSql.NEXT));
+  private static CommonTableExpression<?> insertHistory(Table<?> changed) {
+    return CommandSql.insertHistory(
+        changed, column(changed, TransitionSql.NOW), column(changed, TransitionSql.NEXT));
   }
 
-  private static Condition isTheirs(Field<UUID> id, Field<Long> scopeKey) {
+  private static Condition isTarget(Field<UUID> id, Field<Long> scopeKey) {
     return scopeKey.eq(CommandPreambleSql.SCOPE_KEY).and(id.eq(any(IDS)));
   }
 
   private static Field<Boolean> isTrue(String name, Condition condition) {
-    return field("({0}) is true", SQLDataType.BOOLEAN, condition).as(name);
+    return field(Conditions.isTrue(condition)).as(name);
   }
 }

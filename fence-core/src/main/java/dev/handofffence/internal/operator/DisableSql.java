@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
@@ -29,24 +28,25 @@ import org.jooq.Condition;
 import org.jooq.Field;
 
 /**
- * Disables a scope under its exclusive lock. Acceptances, handoffs and decisions hold it shared, so
- * none of them is open; a worker that ends a claim just now is waited for.
+ * Disables a scope under its exclusive advisory lock. Enqueues, handoffs and commands hold that
+ * lock in shared mode, so none can be in progress.
  */
 final class DisableSql {
 
   private static final Field<Instant> NOW = SessionSettings.clock();
 
-  /** Waits for as long as {@link StoreSql#LOCK_TIMEOUT} says. */
+  /** Waits up to {@link StoreSql#LOCK_TIMEOUT}. */
   static final Script LOCK = Script.of(StoreSql.lockExclusively(CommandPreambleSql.SCOPE_KEY));
 
   static final Field<Integer> SUSPENDED = count().as("suspended");
 
+  static final Statement SUSPEND_ALL = suspendAll();
+
   /**
-   * Disables the scope and suspends all its Work that is not suspended. Returns the number. Permits
-   * are settled by a statement of their own: it sees those of a take that the one before has waited
-   * for.
+   * Disables the scope and suspends its jobs. Permits are settled in a separate statement, whose
+   * snapshot includes any claim that the previous statement waited for.
    */
-  static final Script DISABLE = Script.of(disable(), suspendAll(), settlePermits());
+  static final Script DISABLE = Script.of(disable(), SUSPEND_ALL, settlePermits());
 
   private DisableSql() {}
 
@@ -60,28 +60,30 @@ final class DisableSql {
   }
 
   private static Statement suspendAll() {
-    CommonTableExpression<?> tell =
-        CommandSql.tell(
-            "suspended",
-            column("suspended", DISPATCH.DUE_AT),
+    CommonTableExpression<?> suspended = suspend();
+    CommonTableExpression<?> insertHistory =
+        CommandSql.insertHistory(
+            suspended,
+            column(suspended, DISPATCH.DUE_AT),
             inline(SuspendReason.scope_disabled.getLiteral()));
-    return Statement.ofRows(with(suspend(), tell).select(SUSPENDED).from(cte("suspended")));
+    return Statement.ofRows(with(suspended, insertHistory).select(SUSPENDED).from(suspended));
   }
 
-  /** A leased Work may have been sent, or may be sent just now: it is in doubt. */
+  /** A leased job may already have called the provider, so it becomes ambiguous. */
   private static CommonTableExpression<?> suspend() {
-    Condition isInDoubt =
+    Condition isAmbiguous =
         condition(DISPATCH.AMBIGUOUS).or(DISPATCH.STATE.eq(inline(DispatchState.leased)));
-    Condition mayBeAsked = CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution));
+    Condition isReconcilable =
+        CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution));
     return name("suspended")
         .as(
             update(DISPATCH)
                 .set(DISPATCH.STATE, inline(DispatchState.suspended))
                 .set(DISPATCH.REASON, inline(SuspendReason.scope_disabled))
-                .set(DISPATCH.AMBIGUOUS, field(isInDoubt))
+                .set(DISPATCH.AMBIGUOUS, field(isAmbiguous))
                 .set(
                     DISPATCH.RECONCILE_AT,
-                    when(isInDoubt.and(mayBeAsked), ReconciliationSql.FIRST_ASKED_AT))
+                    when(isAmbiguous.and(isReconcilable), ReconciliationSql.FIRST_RECONCILE_AT))
                 .set(DISPATCH.DUE_AT, NOW)
                 .set(DISPATCH.LEASE_OWNER, inline(null, DISPATCH.LEASE_OWNER))
                 .set(DISPATCH.LEASED_AT, inline(null, DISPATCH.LEASED_AT))

@@ -10,50 +10,45 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The result of an effect that evidence tells of, as it is stored. */
+/** The encoded result that was supplied with evidence. */
 final class KnownResult {
 
   private static final String TEXT = "text";
   private static final String JSON = "json";
 
   private final byte[] bytes;
-  private final Predicate<String> fits;
+  private final Predicate<String> isCompatible;
 
-  private KnownResult(byte[] bytes, Predicate<String> fits) {
+  private KnownResult(byte[] bytes, Predicate<String> isCompatible) {
     this.bytes = bytes;
-    this.fits = fits;
+    this.isCompatible = isCompatible;
   }
 
-  /**
-   * Returns the result that a person gives, for contracts whose classes are not at hand; null when
-   * there is none.
-   *
-   * @param isJson says of a text whether it is JSON
-   */
+  /** Encodes an operator's result without the contract's codec. Returns null if there is none. */
   static @Nullable KnownResult of(Evidence<?> evidence, Predicate<String> isJson) {
     Object result = evidence.result().orElse(null);
     if (result == null) {
       return null;
     } else if (result instanceof String text) {
-      Set<String> unfit = isJson.test(text) ? Set.of() : Set.of(JSON);
-      return new KnownResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(unfit));
+      Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
+      return new KnownResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(incompatible));
     } else if (result instanceof byte[] bytes) {
       return new KnownResult(bytes.clone(), isNoneOf(Set.of(TEXT, JSON)));
     }
     return new KnownResult(json(result), JSON::equals);
   }
 
-  /** Returns the result that a contract's own codec encodes; null when there is none. */
+  /** Encodes a result with the contract's codec. Returns null if there is none. */
   static <R> @Nullable KnownResult of(Evidence<R> evidence, PayloadCodec<R> codec) {
     @Nullable R result = evidence.result().orElse(null);
     return result == null ? null : new KnownResult(encode(codec, result), codec.format()::equals);
   }
 
-  private static Predicate<String> isNoneOf(Set<String> unfit) {
-    return format -> !format.equals(PayloadCodecs.NONE) && !unfit.contains(format);
+  private static Predicate<String> isNoneOf(Set<String> incompatible) {
+    return format -> !format.equals(PayloadCodecs.NONE) && !incompatible.contains(format);
   }
 
-  @SuppressWarnings("unchecked") // the class of a value is that of the value
+  @SuppressWarnings("unchecked") // getClass() erases T
   private static <T> byte[] json(T value) {
     return encode(PayloadCodecs.json((Class<T>) value.getClass()), value);
   }
@@ -66,13 +61,13 @@ final class KnownResult {
     }
   }
 
-  /** Returns the result as it is stored; not a copy. */
+  /** Returns the encoded result without copying it. */
   byte[] bytes() {
     return bytes;
   }
 
-  /** Whether a contract that stores results in this format can read it. */
-  boolean fits(String format) {
-    return fits.test(format);
+  /** Whether a contract with this result format can decode the result. */
+  boolean isCompatible(String format) {
+    return isCompatible.test(format);
   }
 }

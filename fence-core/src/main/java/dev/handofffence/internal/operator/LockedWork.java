@@ -5,22 +5,20 @@ import dev.handofffence.operator.WorkView;
 import java.util.UUID;
 
 /**
- * A Work whose rows this transaction has locked.
+ * A job whose rows are locked by the current transaction.
  *
- * @param isOfOldEpoch whether it has not ended and was not released after a rotation
- * @param deadlineHasPassed by the store's clock, after the last lock
- * @param lastStartHasPassed whether its contract allows no attempt any more
+ * @param hasOldEpoch whether it is unfinished and has not been released since the last rotation
+ * @param deadlineHasPassed evaluated on the database clock after locking
+ * @param startDeadlineHasPassed whether it is too old for another attempt
  */
 record LockedWork(
-    WorkView view, boolean isOfOldEpoch, boolean deadlineHasPassed, boolean lastStartHasPassed) {
+    WorkView view, boolean hasOldEpoch, boolean deadlineHasPassed, boolean startDeadlineHasPassed) {
 
-  /** Returns the format in which its contract stores results. */
   String resultFormat() {
     return view.resultFormat();
   }
 
-  /** Whether there may be an effect that the store does not know of. */
-  boolean isInDoubt() {
+  boolean isAmbiguous() {
     return view.ambiguous();
   }
 
@@ -28,14 +26,12 @@ record LockedWork(
     return view.workId();
   }
 
-  /**
-   * Whether a worker may have it. The lease may be of an older epoch: releases leave it as it is.
-   */
+  /** Whether a worker may be running the job. The lease can belong to an earlier epoch. */
   boolean isLeased() {
     return view.leaseExpiresAt().isPresent();
   }
 
-  boolean hasEndedWithoutEffect() {
+  boolean isFailedOrCanceled() {
     return view.state() == WorkState.FAILED || view.state() == WorkState.CANCELED;
   }
 }

@@ -9,10 +9,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import javax.sql.DataSource;
 
-/**
- * The answers of reconcilers about Work in doubt: decisions like those of people, with the
- * runtime's login. Thread-safe.
- */
+/** Records reconciler results as commands, using the runtime role. Thread-safe. */
 public final class ReconciliationWriter {
 
   private static final String ACTOR = "reconciler";
@@ -20,38 +17,34 @@ public final class ReconciliationWriter {
   private final StoreIdentity store;
   private final DataSource runtime;
 
-  /** Opens nothing. */
   public ReconciliationWriter(StoreIdentity store, DataSource runtime) {
     this.store = store;
     this.runtime = runtime;
   }
 
   /**
-   * Decides by an answer, if the Work is still as it was when the provider was asked. Two workers
-   * that ask at a time make one decision.
-   *
-   * @param contract of the Work
-   * @param answer that says something
+   * Applies conclusive evidence if the job is unchanged since it was claimed. The command ID is
+   * derived from the revision, so concurrent reconcilers apply at most one result.
    */
   public <R> CommandResult record(
-      AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> answer) {
-    AuditInfo decision =
+      AmbiguousWork work, WorkContract<?, R> contract, Evidence<R> evidence) {
+    AuditInfo audit =
         AuditInfo.reason(
-                "The registered reconciler says that the effect "
-                    + (answer.isApplied() ? "happened" : "did not happen"))
+                "The reconciler confirmed that the effect "
+                    + (evidence.isApplied() ? "happened" : "did not happen"))
             .actor(ACTOR)
             .commandId(ACTOR + ":" + work.revision());
-    Proposal proposal =
-        Proposal.prove(
+    CommandSpec spec =
+        CommandSpec.resolve(
             CommandKind.RECONCILE,
-            answer.isApplied(),
-            KnownResult.of(answer, contract.resultCodec()));
+            evidence.isApplied(),
+            KnownResult.of(evidence, contract.resultCodec()));
     return new CommandBatch(
             store,
-            proposal,
-            decision,
+            spec,
+            audit,
             work.scope(),
             Map.of(work.workId(), OptionalLong.of(work.revision())))
-        .carryOut(runtime);
+        .execute(runtime);
   }
 }

@@ -2,7 +2,9 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 
+import dev.handofffence.internal.operator.ReconciliationSql.ContractId;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -14,62 +16,62 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
-/**
- * Suspended Work whose providers are asked what became of an effect. {@link ReconciliationWriter}
- * takes what they say. For one thread.
- */
+/** Polls for and claims jobs that are due for reconciliation. Not thread-safe. */
 public final class Reconciliations {
 
   private static final long BEFORE_ALL = Long.MIN_VALUE;
 
   private final StoreIdentity store;
-  private final String[] names;
-  private final String[] versions;
+  private final List<ContractId> contracts;
   private long lastScope = BEFORE_ALL;
 
   /**
-   * Makes one that begins with the first scope.
+   * Creates a poller that starts at the first scope.
    *
-   * @param names of the contracts that have a reconciler
-   * @param versions of the same contracts
+   * @param names the contracts that have a reconciler
+   * @param versions their versions, in the same order
    */
   public Reconciliations(StoreIdentity store, List<String> names, List<String> versions) {
     this.store = store;
-    this.names = names.toArray(String[]::new);
-    this.versions = versions.toArray(String[]::new);
+    this.contracts =
+        IntStream.range(0, names.size())
+            .mapToObj(i -> new ContractId(names.get(i), versions.get(i)))
+            .toList();
   }
 
-  /** Where there is something to ask about. */
+  /** A job that is due for reconciliation. */
   public record Due(long scopeKey, UUID workId) {}
 
   /**
-   * Finds Work that is due to be asked about, with the dispatcher's login: a few of each scope, and
-   * the scopes in turns. The next search goes on where this one ended.
+   * Finds up to {@code limit} due jobs, visiting scopes round-robin across calls.
    *
-   * @param limit how many at most
-   * @return empty when there is nothing due in any scope
+   * @return an empty list only if no scope has a due job
    */
   public List<Due> find(Connection dispatcher, int limit) throws SQLException {
-    boolean hasAllBehindIt = lastScope == BEFORE_ALL;
+    boolean startedAtFirstScope = lastScope == BEFORE_ALL;
     while (true) {
-      List<Due> due = findBehindLast(dispatcher, limit);
+      List<Due> due = findAfterCursor(dispatcher, limit);
       boolean isAtEnd = lastScope == BEFORE_ALL;
-      if (!due.isEmpty() || (isAtEnd && hasAllBehindIt)) {
+      if (!due.isEmpty() || (isAtEnd && startedAtFirstScope)) {
         return due;
       }
-      hasAllBehindIt |= isAtEnd;
+      startedAtFirstScope |= isAtEnd;
     }
   }
 
-  private List<Due> findBehindLast(Connection dispatcher, int limit) throws SQLException {
+  private List<Due> findAfterCursor(Connection dispatcher, int limit) throws SQLException {
     Binds binds =
-        new Binds()
-            .set("names", names)
-            .set("versions", versions)
-            .set("after_scope", lastScope)
-            .set("limit", limit);
-    Rows rows = new RoundTrip().add(ReconciliationSql.FIND, binds).send(dispatcher, null).get(0);
+        ReconciliationSql.CONTRACTS
+            .bind(new Binds(), contracts)
+            .set(ReconciliationSql.AFTER_SCOPE, lastScope)
+            .set(ReconciliationSql.LIMIT, limit);
+    Rows rows =
+        new RoundTrip()
+            .add(ReconciliationSql.FIND, binds)
+            .send(dispatcher, null)
+            .of(ReconciliationSql.DUE_WORK);
     lastScope = BEFORE_ALL;
     if (!rows.isEmpty()) {
       Row last = rows.get(rows.size() - 1);
@@ -84,19 +86,20 @@ public final class Reconciliations {
   }
 
   /**
-   * Takes one of them with the runtime's login, and puts it off for all others. One round trip on a
-   * connection in autocommit mode; waits for nothing.
+   * Claims a job in one round trip on an autocommit connection.
    *
-   * @return nothing when it is not due any more, or locked
-   * @throws dev.handofffence.internal.jdbc.UnusableStoreException when store or epoch are not ours
+   * @return empty if the job is locked or no longer due
+   * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch has changed
    */
   public Optional<AmbiguousWork> claim(Connection runtime, Due due) throws SQLException {
     Binds binds =
         StoreSql.bind(new Binds(), store)
-            .set("scope_key", due.scopeKey())
-            .set("work_id", due.workId());
-    List<Rows> results = new RoundTrip().add(ReconciliationSql.TAKE, binds).send(runtime, null);
-    StoreCheck.require(StoreSql.store(results.get(0)), store);
-    return results.get(1).stream().map(row -> new AmbiguousWork(due.workId(), row)).findAny();
+            .set(CommandPreambleSql.SCOPE_KEY, due.scopeKey())
+            .set(CommandPreambleSql.WORK_ID, due.workId());
+    Results results = new RoundTrip().add(ReconciliationSql.CLAIM, binds).send(runtime, null);
+    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    return results.of(ReconciliationSql.CLAIMED_WORK).stream()
+        .map(row -> new AmbiguousWork(due.workId(), row))
+        .findAny();
   }
 }

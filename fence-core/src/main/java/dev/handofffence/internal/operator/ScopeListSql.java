@@ -12,19 +12,25 @@ import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
 import java.util.Optional;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Lists scopes, of which every other statement sees one. */
+/** Lists all scopes with keyset pagination. */
 final class ScopeListSql {
 
-  static final Script LIST =
-      Script.of(
-          Statement.ofRows(
-              select(ALL_SCOPES.fields())
-                  .from(ALL_SCOPES)
-                  .where(ALL_SCOPES.SCOPE_ID.gt(param("after", SQLDataType.VARCHAR)))
-                  .orderBy(ALL_SCOPES.SCOPE_ID)
-                  .limit(param("limit", SQLDataType.INTEGER))));
+  static final Param<String> AFTER = param("after", SQLDataType.VARCHAR);
+
+  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+
+  static final Statement PAGE =
+      Statement.ofRows(
+          select(ALL_SCOPES.fields())
+              .from(ALL_SCOPES)
+              .where(ALL_SCOPES.SCOPE_ID.gt(AFTER))
+              .orderBy(ALL_SCOPES.SCOPE_ID)
+              .limit(LIMIT));
+
+  static final Script LIST = Script.of(PAGE);
 
   private ScopeListSql() {}
 

@@ -6,6 +6,8 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
@@ -17,58 +19,53 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks through the Works of some scopes, from the last accepted to the first. So it ends, however
- * many are accepted meanwhile. For one thread.
+ * Pages through the jobs of a batch of scopes, newest first, so concurrent enqueues cannot prolong
+ * the search. Not thread-safe.
  */
 final class Search {
 
-  /** Looking at some of many scopes reads as many of each. */
-  private static final int MOST_OF_MANY_SCOPES = 2_000;
+  /** Lower than the single-scope limit, because this many rows are read from each scope. */
+  private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
 
-  private static final int MOST_OF_ONE_SCOPE = 20_000;
-  private static final int MOST_OF_A_TRIP = 4_000;
+  private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
+  private static final int MAX_PAGE_SIZE = 4_000;
   private static final int PAGE = 500;
 
-  private final DataSource login;
+  private final DataSource dataSource;
   private final WorkFilter filter;
   private final Long[] scopes;
   private final Source source;
-  private @Nullable UUID before = SearchSql.ABOVE_ALL;
+  private @Nullable UUID before = SearchSql.MAX_ID;
 
-  Search(DataSource login, WorkFilter filter, Long[] scopes, Source source) {
-    this.login = login;
+  Search(DataSource dataSource, WorkFilter filter, Long[] scopes, Source source) {
+    this.dataSource = dataSource;
     this.filter = filter;
     this.scopes = scopes;
     this.source = source;
   }
 
-  /** The Works that match among some that were looked at. */
-  record Page(List<WorkView> works) {
+  /** The matches among one page of candidates. */
+  record Page(List<WorkView> jobs) {
 
-    /** Returns them tenant by tenant. */
     Iterable<List<WorkView>> byScope() {
       Map<String, List<WorkView>> groups = new LinkedHashMap<>();
-      works.forEach(
+      jobs.forEach(
           work -> groups.computeIfAbsent(work.scope(), scope -> new ArrayList<>()).add(work));
       return groups.values();
     }
   }
 
-  /**
-   * Returns where to look.
-   *
-   * @param everywhere where the filter names neither a Work nor a state
-   */
-  static Source source(WorkFilter filter, Source everywhere) {
+  /** Chooses the narrowest candidate set for a filter. */
+  static Source source(WorkFilter filter, Source defaultSource) {
     if (filter.workId().isPresent()) {
       return Source.BY_ID;
     } else if (filter.key().isPresent()) {
       return Source.BY_KEY;
-    } else if (filter.state().isEmpty() || everywhere == Source.OF_OLD_EPOCH) {
-      return everywhere;
+    } else if (filter.state().isEmpty() || defaultSource == Source.OLD_EPOCH) {
+      return defaultSource;
     }
     return switch (filter.state().get()) {
-      case READY -> Source.UNENDED;
+      case READY -> Source.UNFINISHED;
       case LEASED -> Source.LEASED;
       case SUSPENDED -> Source.SUSPENDED;
       case FAILED, CANCELED -> Source.WITHOUT_EFFECT;
@@ -76,29 +73,28 @@ final class Search {
     };
   }
 
-  /** Returns the newest that match, among a bounded number. */
+  /** Returns the newest matches within the scan limit. */
   List<WorkView> first(int limit) {
     List<WorkView> found = new ArrayList<>();
     int examine = limit;
-    int most = scopes.length == 1 ? MOST_OF_ONE_SCOPE : MOST_OF_MANY_SCOPES;
-    for (int examined = 0; examined < most && found.size() < limit; ) {
+    int scanLimit = scopes.length == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
+    for (int examined = 0; examined < scanLimit && found.size() < limit; ) {
       Page page = next(examine);
       if (page == null) {
         break;
       }
-      found.addAll(page.works());
+      found.addAll(page.jobs());
       examined += examine;
-      examine = Math.max(1, Math.min(Math.min(4 * examine, MOST_OF_A_TRIP), most - examined));
+      examine = Math.max(1, Math.min(Math.min(4 * examine, MAX_PAGE_SIZE), scanLimit - examined));
     }
     return found;
   }
 
-  /** Returns the next few hundred; null behind the last. */
+  /** Returns the next page, or null after the last. */
   @Nullable Page next() {
     return next(PAGE);
   }
 
-  /** Whether the last page was the last one. */
   boolean isAtEnd() {
     return before == null;
   }
@@ -108,24 +104,28 @@ final class Search {
     if (from == null) {
       return null;
     }
-    Binds binds = SearchSql.binds(filter, scopes).set("before", from).set("examine", examine);
+    Binds binds =
+        SearchSql.binds(filter, scopes).set(SearchSql.BEFORE, from).set(SearchSql.EXAMINE, examine);
+    Statement query = SearchSql.query(source);
     Rows rows =
         AutocommitConnection.withAnyIsolation(
-                login,
-                "Looking for Work",
+                dataSource,
+                "Searching for jobs",
                 connection ->
-                    new RoundTrip().add(SearchSql.script(source), binds).send(connection, null))
-            .get(0);
-    List<WorkView> works = new ArrayList<>();
+                    new RoundTrip()
+                        .add(Script.of(SearchSql.PREAMBLE, query), binds)
+                        .send(connection, null))
+            .of(query);
+    List<WorkView> jobs = new ArrayList<>();
     before = null;
     for (Row row : rows) {
       if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
-        works.add(WorkViewSql.view(row));
+        jobs.add(WorkViewSql.view(row));
       }
       if (row.get(SearchSql.NUMBER) == examine) {
         before = row.get(SearchSql.ID);
       }
     }
-    return new Page(works);
+    return new Page(jobs);
   }
 }

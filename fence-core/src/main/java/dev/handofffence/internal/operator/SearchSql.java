@@ -23,9 +23,10 @@ import static org.jooq.impl.DSL.trueCondition;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
@@ -44,39 +45,46 @@ import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds Works of several scopes, the last accepted first. Each search looks at a bounded number of
- * Works, so that a filter which matches little cannot make it long.
+ * Finds jobs in a batch of scopes, newest first. Each query examines a limited number of
+ * candidates, however few of them match.
  */
 final class SearchSql {
 
-  /** Where a search looks; the filter's other conditions are checked there. */
+  private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
+  private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
+  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
+
+  static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
+
+  /** The candidate set to which the filter is applied. */
   enum Source {
     BY_KEY,
     BY_ID,
     /** Ready, leased and suspended. */
-    UNENDED,
+    UNFINISHED,
     SUSPENDED,
     LEASED,
-    /** Not released since the last change of the epoch. */
-    OF_OLD_EPOCH,
-    /** Failed and cancelled. */
+    /** Not released since the last epoch rotation. */
+    OLD_EPOCH,
+    /** Failed and canceled. */
     WITHOUT_EFFECT,
     SUCCEEDED,
-    UNENDED_OR_WITHOUT_EFFECT,
+    NOT_SUCCEEDED,
     ALL
   }
 
-  /** The end of a search: no id is above it. */
-  static final UUID ABOVE_ALL = new UUID(-1, -1);
+  /** The initial cursor, which sorts after every job ID. */
+  static final UUID MAX_ID = new UUID(-1, -1);
 
-  /** Stands for "any" in a filter: binds cannot be null. */
+  /** Represents an unset condition, because bind values cannot be null. */
   private static final String ANY = "";
 
-  private static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
-  private static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
-  private static final Param<Integer> EXAMINE = param("examine", SQLDataType.INTEGER);
+  static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
+  static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
+  static final Param<Integer> EXAMINE = param("examine", SQLDataType.INTEGER);
 
-  /** One row for each scope of the trip. */
+  /** One row per scope in the batch. */
   static final Table<?> GIVEN_SCOPES = table("unnest({0})", SCOPE_KEYS).as("given", "scope_key");
 
   static final Field<Long> GIVEN = field(name("given", "scope_key"), SQLDataType.BIGINT);
@@ -85,49 +93,47 @@ final class SearchSql {
 
   static final Field<UUID> ID = field(name("examined", "id"), SQLDataType.UUID);
   static final Field<Integer> NUMBER = field(name("examined", "number"), SQLDataType.INTEGER);
-  static final Field<Boolean> MATCHES = field(name("seen", "matches"), SQLDataType.BOOLEAN);
+  static final Field<Boolean> MATCHES = field(name("job", "matches"), SQLDataType.BOOLEAN);
 
-  /** Shows the rows of several scopes to the transaction. */
-  static final Statement SHOW =
+  /** Makes the batch of scopes visible to row-level security. */
+  static final Statement PREAMBLE =
       Statement.of(
           select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPE_KEYS.cast(SQLDataType.VARCHAR)))
               .select(StoreSql.plansByKeys()));
 
-  private static final Map<Source, Script> SCRIPTS =
+  private static final Map<Source, Statement> QUERIES =
       Map.of(
-          Source.BY_KEY, script(works(WORK.IDEMPOTENCY_KEY.eq(text("key")))),
-          Source.BY_ID, script(works(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))),
-          Source.UNENDED, script(unended(trueCondition())),
-          Source.SUSPENDED, script(suspended()),
-          Source.LEASED, script(leased()),
-          Source.OF_OLD_EPOCH,
-              script(unended(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))),
-          Source.WITHOUT_EFFECT, script(withoutEffect()),
-          Source.SUCCEEDED, script(succeeded()),
-          Source.UNENDED_OR_WITHOUT_EFFECT,
-              script(unended(trueCondition()).unionAll(withoutEffect())),
+          Source.BY_KEY, query(jobs(WORK.IDEMPOTENCY_KEY.eq(KEY))),
+          Source.BY_ID, query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))),
+          Source.UNFINISHED, query(unfinished(trueCondition())),
+          Source.SUSPENDED, query(suspended()),
+          Source.LEASED, query(leased()),
+          Source.OLD_EPOCH,
+              query(unfinished(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))),
+          Source.WITHOUT_EFFECT, query(withoutEffect()),
+          Source.SUCCEEDED, query(succeeded()),
+          Source.NOT_SUCCEEDED, query(unfinished(trueCondition()).unionAll(withoutEffect())),
           Source.ALL,
-              script(unended(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded())));
+              query(unfinished(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded())));
 
   private SearchSql() {}
 
-  static Script script(Source source) {
-    return Objects.requireNonNull(SCRIPTS.get(source));
+  static Statement query(Source source) {
+    return Objects.requireNonNull(QUERIES.get(source));
   }
 
   static Binds binds(WorkFilter filter, Long[] scopeKeys) {
     return new Binds()
-        .set("scope_keys", scopeKeys)
-        .set("key", filter.key().orElse(ANY))
-        .set("work_id", filter.workId().orElse(CommandPreambleSql.NO_WORK))
-        .set(
-            "state", filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
-        .set("contract", filter.contract().orElse(ANY))
-        .set("code", filter.code().orElse(ANY))
-        .set("since", filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
+        .set(SCOPE_KEYS, scopeKeys)
+        .set(KEY, filter.key().orElse(ANY))
+        .set(CommandPreambleSql.WORK_ID, filter.workId().orElse(CommandPreambleSql.NO_WORK))
+        .set(STATE, filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
+        .set(CONTRACT_NAME, filter.contract().orElse(ANY))
+        .set(CODE, filter.code().orElse(ANY))
+        .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
   }
 
-  private static Script script(Select<Record2<Long, UUID>> source) {
+  private static Statement query(Select<Record2<Long, UUID>> source) {
     Field<UUID> id = field(name("source", "id"), SQLDataType.UUID);
     Field<Long> scopeKey = field(name("source", "scope_key"), SQLDataType.BIGINT);
     Table<?> examined =
@@ -136,77 +142,66 @@ final class SearchSql {
             .orderBy(id.desc())
             .limit(EXAMINE)
             .asTable("examined");
-    Table<?> seen =
+    Table<?> job =
         WorkViewSql.ofAnyScope(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY).and(WORK_STATE.WORK_ID.eq(ID)))
             .offset(inline(0))
-            .asTable("seen");
-    return Script.of(
-        SHOW,
-        Statement.ofRows(
-            select(ID, NUMBER, field(matches()).as(MATCHES))
-                .select(WorkViewSql.COLUMNS.stream().map(c -> column("seen", c)).toList())
-                .from(examined)
-                .leftJoin(lateral(seen))
-                .on(trueCondition())
-                .where(matches())
-                .or(NUMBER.eq(EXAMINE))
-                .orderBy(ID.desc())));
+            .asTable("job");
+    return Statement.ofRows(
+        select(ID, NUMBER, field(matches(job)).as(MATCHES))
+            .select(WorkViewSql.COLUMNS.stream().map(c -> column(job, c)).toList())
+            .from(examined)
+            .leftJoin(lateral(job))
+            .on(trueCondition())
+            .where(matches(job))
+            .or(NUMBER.eq(EXAMINE))
+            .orderBy(ID.desc()));
   }
 
-  private static Condition matches() {
-    Field<String> code = text("code");
-    return isAnyOr("state", column("seen", WORK_STATE.STATE))
-        .and(isAnyOr("contract", column("seen", CONTRACT.NAME)))
+  private static Condition matches(Table<?> job) {
+
+    return isAnyOr(STATE, column(job, WORK_STATE.STATE))
+        .and(isAnyOr(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
-            code.eq(inline(ANY))
-                .or(column("seen", WorkViewSql.CODE).eq(code))
-                .or(column("seen", WORK_STATE.REASON).eq(code)))
-        .and(
-            condition(
-                "{0} >= to_timestamp({1})",
-                column("seen", WorkViewSql.CHANGED_AT), param("since", SQLDataType.DOUBLE)));
+            CODE.eq(inline(ANY))
+                .or(column(job, WorkViewSql.CODE).eq(CODE))
+                .or(column(job, WORK_STATE.REASON).eq(CODE)))
+        .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
   }
 
-  private static Condition isAnyOr(String filter, Field<String> column) {
-    Field<String> wanted = text(filter);
+  private static Condition isAnyOr(Param<String> wanted, Field<String> column) {
+
     return wanted.eq(inline(ANY)).or(column.eq(wanted));
   }
 
-  private static Param<String> text(String filter) {
-    return param(filter, SQLDataType.VARCHAR);
+  private static Select<Record2<Long, UUID>> jobs(Condition condition) {
+    return ofEachScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
   }
 
-  private static Select<Record2<Long, UUID>> works(Condition which) {
-    return ofEachScope(WORK.WORK_ID, WORK.SCOPE_KEY, which);
+  private static Select<Record2<Long, UUID>> unfinished(Condition condition) {
+    return ofEachScope(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY, condition);
   }
 
-  private static Select<Record2<Long, UUID>> unended(Condition which) {
-    return ofEachScope(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY, which);
-  }
-
-  /** Looks through all leases, which are few: row-level security shows those of the scopes. */
+  /** Scans the lease index, which is small, instead of each scope's backlog. */
   private static Select<Record2<Long, UUID>> leased() {
     return select(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)
         .from(DISPATCH)
         .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
-        .and(condition("({0}) is true", DISPATCH.SCOPE_KEY.eq(any(SCOPE_KEYS))))
-        .and(condition("({0}) is true", DISPATCH.WORK_ID.lt(BEFORE)))
+        .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(any(SCOPE_KEYS))))
+        .and(Conditions.isTrue(DISPATCH.WORK_ID.lt(BEFORE)))
         .orderBy(DISPATCH.WORK_ID.desc())
         .limit(EXAMINE);
   }
 
-  /** Work of an older epoch counts as suspended. */
+  /** Jobs of an earlier epoch count as suspended. */
   private static Select<Record2<Long, UUID>> suspended() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
     Condition isOld =
-        DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH).and(exists(someOfOldEpoch()));
-    return unended(isSuspended).unionAll(unended(isSuspended.not().and(isOld)));
+        DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH).and(exists(oldEpochProbe()));
+    return unfinished(isSuspended).unionAll(unfinished(isSuspended.not().and(isOld)));
   }
 
-  /**
-   * Usually there is none, and then no other row is read: one search for each epoch and contract.
-   */
-  private static Select<?> someOfOldEpoch() {
+  /** Avoids scanning the backlog in the usual case that no job has an earlier epoch. */
+  private static Select<?> oldEpochProbe() {
     Table<?> ready =
         select(inline(1).as("found"))
             .from(DISPATCH)
@@ -223,14 +218,12 @@ final class SearchSql {
             select(inline(1))
                 .from(DISPATCH)
                 .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
-                .and(condition("({0}) is true", DISPATCH.SCOPE_KEY.eq(GIVEN)))
-                .and(
-                    condition(
-                        "({0}) is true", DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))));
+                .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(GIVEN)))
+                .and(Conditions.isTrue(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))));
   }
 
   private static Select<Record2<Long, UUID>> withoutEffect() {
-    return works(WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
+    return jobs(WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
   }
 
   private static Select<Record2<Long, UUID>> succeeded() {
@@ -238,18 +231,18 @@ final class SearchSql {
         PERMIT.WORK_ID, PERMIT.SCOPE_KEY, PERMIT.STATE.eq(inline(PermitState.applied)));
   }
 
-  /** The newest of each scope, found by its own search along the key. */
+  /** Selects the newest candidates, with one index scan per scope. */
   private static <R extends Record> Select<Record2<Long, UUID>> ofEachScope(
-      TableField<R, UUID> id, TableField<R, Long> scopeKey, Condition which) {
+      TableField<R, UUID> id, TableField<R, Long> scopeKey, Condition condition) {
     Table<?> newest =
         select(id)
             .from(id.getTable())
             .where(scopeKey.eq(GIVEN))
             .and(id.lt(BEFORE))
-            .and(which)
+            .and(condition)
             .orderBy(id.desc())
             .limit(EXAMINE)
             .asTable("newest");
-    return select(GIVEN, column("newest", id)).from(GIVEN_SCOPES, lateral(newest));
+    return select(GIVEN, column(newest, id)).from(GIVEN_SCOPES, lateral(newest));
   }
 }

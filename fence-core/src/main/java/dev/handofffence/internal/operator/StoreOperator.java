@@ -4,6 +4,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
@@ -36,48 +37,48 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** The operator's side of a store, whichever epoch is active at the time of a call. */
+/** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
 public final class StoreOperator implements WorkOperator {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration DISABLE_TIMEOUT = Duration.ofMinutes(1);
 
-  /** Of one list. */
-  private static final int MOST = 1_000;
+  private static final int MAX_ROWS = 1_000;
 
-  /** Of one search: row-level security compares each row with all of them. */
-  private static final int SCOPES = 100;
+  /** Limited because row-level security compares each row with every scope in the batch. */
+  private static final int SCOPES_PER_QUERY = 100;
 
-  private final DataSource login;
-  private final boolean isDry;
+  private final DataSource dataSource;
+  private final boolean dryRun;
   private final Consumer<CommandResult> listener;
 
-  /** Opens nothing. */
-  public StoreOperator(DataSource login) {
-    this(Objects.requireNonNull(login, "login"), false, done -> {});
+  public StoreOperator(DataSource dataSource) {
+    this(Objects.requireNonNull(dataSource, "login"), false, done -> {});
   }
 
-  private StoreOperator(DataSource login, boolean isDry, Consumer<CommandResult> listener) {
-    this.login = login;
-    this.isDry = isDry;
+  private StoreOperator(DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
+    this.dataSource = dataSource;
+    this.dryRun = dryRun;
     this.listener = listener;
   }
 
   @Override
   public WorkOperator dryRun() {
-    return new StoreOperator(login, true, listener);
+    return new StoreOperator(dataSource, true, listener);
   }
 
   @Override
   public WorkOperator onProgress(Consumer<CommandResult> next) {
-    return new StoreOperator(login, isDry, next);
+    return new StoreOperator(dataSource, dryRun, next);
   }
 
   @Override
   public List<WorkCount> counts() {
     Map<List<Object>, WorkCount> counts = new LinkedHashMap<>();
     store();
-    for (Long[] scopes : scopes(WorkFilter.all())) {
-      ask(CountSql.COUNT, new Binds().set("scope_keys", scopes)).get(0).stream()
+    for (Long[] scopes : scopeKeyBatches(WorkFilter.all())) {
+      query(CountSql.COUNT, new Binds().set(SearchSql.SCOPE_KEYS, scopes))
+          .of(CountSql.COUNTS)
+          .stream()
           .map(CountSql::read)
           .forEach(
               count ->
@@ -98,13 +99,13 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public List<WorkView> list(WorkFilter filter, int limit) {
-    Arguments.between("limit", limit, 1, MOST);
+    Arguments.between("limit", limit, 1, MAX_ROWS);
 
     List<WorkView> found = new ArrayList<>();
     store();
-    for (Long[] scopes : scopes(filter)) {
+    for (Long[] scopes : scopeKeyBatches(filter)) {
       found.addAll(
-          new Search(login, filter, scopes, Search.source(filter, Source.ALL)).first(limit));
+          new Search(dataSource, filter, scopes, Search.source(filter, Source.ALL)).first(limit));
     }
     found.sort(Comparator.comparing((WorkView work) -> work.workId().toString()).reversed());
     return List.copyOf(found.subList(0, Math.min(limit, found.size())));
@@ -112,124 +113,128 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public WorkDetails details(WorkView work) {
-    return WorkDetailsSql.details(work, ask(WorkDetailsSql.READ, WorkDetailsSql.binds(work)));
+    return WorkDetailsSql.details(work, query(WorkDetailsSql.READ, WorkDetailsSql.binds(work)));
   }
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
     long scope = ScopeKey.of(work.scope());
     return AutocommitConnection.<Optional<WorkContent>>withAnyIsolation(
-        login,
-        "Reading what a Work carries",
+        dataSource,
+        "Reading the content of a job",
         connection ->
             LookupSql.find(connection, scope, work.key(), work.contractName())
                 .map(StoredContent::new));
   }
 
   @Override
-  public CommandResult retry(WorkFilter filter, AuditInfo decision) {
-    return decide(Proposal.retry(), filter, decision);
+  public CommandResult retry(WorkFilter filter, AuditInfo audit) {
+    return execute(CommandSpec.retry(), filter, audit);
   }
 
   @Override
-  public CommandResult cancel(WorkFilter filter, AuditInfo decision) {
-    return decide(Proposal.cancel(), filter, decision);
+  public CommandResult cancel(WorkFilter filter, AuditInfo audit) {
+    return execute(CommandSpec.cancel(), filter, audit);
   }
 
   @Override
-  public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo decision) {
-    return decide(Proposal.release(true), filter, decision);
+  public CommandResult releaseAfterRestore(WorkFilter filter, AuditInfo audit) {
+    return execute(CommandSpec.release(true), filter, audit);
   }
 
   @Override
-  public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo decision) {
-    return decide(Proposal.release(false), filter, decision);
+  public CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit) {
+    return execute(CommandSpec.release(false), filter, audit);
   }
 
   @Override
-  public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo decision) {
+  public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
     if (evidence.isUnknown()) {
-      throw Arguments.invalid("evidence that says nothing");
+      throw Arguments.invalid("evidence must be applied() or notApplied(), but was unknown()");
     }
     KnownResult result = KnownResult.of(evidence, this::isJson);
-    return decide(
-        Proposal.prove(CommandKind.RESOLVE, evidence.isApplied(), result), filter, decision);
+    return execute(
+        CommandSpec.resolve(CommandKind.RESOLVE, evidence.isApplied(), result), filter, audit);
   }
 
   private boolean isJson(String text) {
-    return ask(CommandSql.IS_JSON, new Binds().set("text", text))
-        .get(0)
-        .get(0)
-        .get(0, Boolean.class);
+    return query(CommandSql.IS_JSON, new Binds().set(CommandSql.TEXT, text))
+        .of(CommandSql.VALIDATE_JSON)
+        .single()
+        .get(CommandSql.VALID_JSON);
   }
 
-  private CommandResult decide(Proposal proposal, WorkFilter filter, AuditInfo decision) {
+  private CommandResult execute(CommandSpec spec, WorkFilter filter, AuditInfo audit) {
 
     StoreIdentity store = store();
 
-    AuditInfo complete = complete(decision);
-    BulkCommand commands = new BulkCommand(login, store, proposal, complete, filter, isDry);
-    Source source = Search.source(filter, proposal.everywhere());
-    List<Long[]> scopes = scopes(filter);
+    AuditInfo complete = complete(audit);
+    BulkCommand commands = new BulkCommand(dataSource, store, spec, complete, filter, dryRun);
+    Source source = Search.source(filter, spec.defaultSource());
+    List<Long[]> scopes = scopeKeyBatches(filter);
     CommandResult sum = CommandResult.of(0, Map.of());
-    for (Long[] some : scopes) {
-      Search together = new Search(login, filter, some, source);
-      Search.Page first = together.next();
-      if (together.isAtEnd()) {
-        sum = decide(commands, first, sum);
+    for (Long[] batch : scopes) {
+      Search batchSearch = new Search(dataSource, filter, batch, source);
+      Search.Page first = batchSearch.next();
+      if (batchSearch.isAtEnd()) {
+        sum = execute(commands, first, sum);
       } else {
-        for (Long one : some) { // many Works: reading them for all scopes at once takes longer
-          Search alone = new Search(login, filter, new Long[] {one}, source);
-          for (Search.Page page = alone.next(); page != null; page = alone.next()) {
-            sum = decide(commands, page, sum);
+        for (Long scopeKey : batch) { // large results are faster to read one scope at a time
+          Search scopeSearch = new Search(dataSource, filter, new Long[] {scopeKey}, source);
+          for (Search.Page page = scopeSearch.next(); page != null; page = scopeSearch.next()) {
+            sum = execute(commands, page, sum);
           }
         }
       }
     }
-    return isDry || decision.commandId().isEmpty()
+    return dryRun || audit.commandId().isEmpty()
         ? sum
-        : CommandResult.of(changedEver(proposal, complete, scopes), sum.refused());
+        : CommandResult.of(totalChanged(spec, complete, scopes), sum.refused());
   }
 
-  private CommandResult decide(
+  private CommandResult execute(
       BulkCommand commands, Search.@Nullable Page page, CommandResult before) {
     CommandResult sum = before;
     if (page != null) {
       for (List<WorkView> ofScope : page.byScope()) {
-        sum = sum.plus(commands.decide(ofScope));
+        sum = sum.plus(commands.execute(ofScope));
         listener.accept(sum);
       }
     }
     return sum;
   }
 
-  /** Counts what earlier calls with the same decision have changed as well. */
-  private long changedEver(Proposal proposal, AuditInfo decision, List<Long[]> scopes) {
+  /** Counts the jobs changed by this and all earlier calls with the same command ID. */
+  private long totalChanged(CommandSpec spec, AuditInfo audit, List<Long[]> scopes) {
     Binds binds =
         new Binds()
-            .set("command_id", decision.commandId().orElseThrow())
-            .set("fingerprint", Command.fingerprint(proposal.kind(), decision, proposal.content()));
+            .set(CommandSql.COMMAND_ID, audit.commandId().orElseThrow())
+            .set(CommandSql.FINGERPRINT, Command.fingerprint(spec.kind(), audit, spec.content()));
     long changed = 0;
-    for (Long[] some : scopes) {
-      Rows count = ask(CommandSql.COUNT, binds.set("scope_keys", some)).get(0);
-      changed += count.get(0).get(0, Long.class);
+    for (Long[] batch : scopes) {
+      Rows count =
+          query(CommandSql.COUNT, binds.set(SearchSql.SCOPE_KEYS, batch))
+              .of(CommandSql.COUNT_CHANGED);
+      changed += count.single().get(CommandSql.CHANGED);
     }
     return changed;
   }
 
-  private AuditInfo complete(AuditInfo decision) {
-    return decision
-        .actor(decision.actor().orElseGet(this::currentRole))
-        .commandId(decision.commandId().orElseGet(() -> UUID.randomUUID().toString()));
+  private AuditInfo complete(AuditInfo audit) {
+    return audit
+        .actor(audit.actor().orElseGet(this::currentRole))
+        .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));
   }
 
   private String currentRole() {
     return AutocommitConnection.withAnyIsolation(
-        login, "Reading the current role", connection -> connection.getMetaData().getUserName());
+        dataSource,
+        "Reading the current role",
+        connection -> connection.getMetaData().getUserName());
   }
 
   private void rejectDryRun(String method) {
-    if (isDry) {
+    if (dryRun) {
       throw Arguments.invalid(method + "() does not support dry runs");
     }
   }
@@ -237,82 +242,85 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<ScopeView> scopes() {
     store();
-    return allTenants();
+    return allScopes();
   }
 
-  private List<ScopeView> allTenants() {
+  private List<ScopeView> allScopes() {
     List<ScopeView> all = new ArrayList<>();
     String after = "";
     List<ScopeView> page;
     do {
-      Binds binds = new Binds().set("after", after).set("limit", MOST);
-      page = ask(ScopeListSql.LIST, binds).get(0).map(ScopeListSql::view);
+      Binds binds = new Binds().set(ScopeListSql.AFTER, after).set(ScopeListSql.LIMIT, MAX_ROWS);
+      page = query(ScopeListSql.LIST, binds).of(ScopeListSql.PAGE).map(ScopeListSql::view);
       all.addAll(page);
       after = page.isEmpty() ? after : page.get(page.size() - 1).scope();
-    } while (page.size() == MOST);
+    } while (page.size() == MAX_ROWS);
     return all;
   }
 
   @Override
-  public long disableScope(String tenant, AuditInfo decision) {
+  public long disableScope(String scope, AuditInfo audit) {
     rejectDryRun("disableScope");
-    return new ScopeDisabler(store(), login)
-        .disable(Identifiers.check("scope id", tenant), complete(decision), PATIENCE);
+    return new ScopeDisabler(store(), dataSource)
+        .disable(Identifiers.check("scope id", scope), complete(audit), DISABLE_TIMEOUT);
   }
 
   @Override
   public List<WorkerView> workers() {
     store();
-    return ask(WorkerListSql.LIST, new Binds().set("limit", MOST)).get(0).map(WorkerListSql::view);
+    return query(WorkerListSql.LIST, new Binds().set(WorkerListSql.LIMIT, MAX_ROWS))
+        .of(WorkerListSql.WORKERS)
+        .map(WorkerListSql::view);
   }
 
   @Override
   public boolean drain(UUID workerId) {
-    return request(workerId, true);
+    return setDraining(workerId, true);
   }
 
   @Override
   public boolean resume(UUID workerId) {
-    return request(workerId, false);
+    return setDraining(workerId, false);
   }
 
-  private boolean request(UUID workerId, boolean drain) {
+  private boolean setDraining(UUID workerId, boolean drain) {
     rejectDryRun(drain ? "drain" : "resume");
     store();
-    Binds binds = new Binds().set("worker_id", workerId).set("drain", drain);
+    Binds binds =
+        new Binds().set(WorkerListSql.WORKER_ID, workerId).set(WorkerListSql.DRAIN, drain);
     return AutocommitConnection.with(
-        login,
-        "A request to a worker",
+        dataSource,
+        "Draining or resuming a worker",
         connection ->
             !new RoundTrip()
                 .add(WorkerListSql.REQUEST, binds)
                 .send(connection, null)
-                .get(0)
+                .of(WorkerListSql.SET_DRAINING)
                 .isEmpty());
   }
 
-  /** Returns the store, and throws when it cannot be used. */
+  /** Returns the store identity, or throws if the schema is incompatible. */
   private StoreIdentity store() {
-    return ActiveStore.find(login, null, null);
+    return ActiveStore.find(dataSource, null, null);
   }
 
-  /** Returns the keys of the scopes to look through, some hundred at a time. */
-  private List<Long[]> scopes(WorkFilter filter) {
+  private List<Long[]> scopeKeyBatches(WorkFilter filter) {
     List<Long> keys =
         filter.scope().isPresent()
             ? List.of(ScopeKey.of(filter.scope().get()))
-            : allTenants().stream().map(t -> ScopeKey.of(t.scope())).toList();
-    List<Long[]> some = new ArrayList<>();
-    for (int from = 0; from < keys.size(); from += SCOPES) {
-      some.add(keys.subList(from, Math.min(from + SCOPES, keys.size())).toArray(Long[]::new));
+            : allScopes().stream().map(t -> ScopeKey.of(t.scope())).toList();
+    List<Long[]> batch = new ArrayList<>();
+    for (int from = 0; from < keys.size(); from += SCOPES_PER_QUERY) {
+      batch.add(
+          keys.subList(from, Math.min(from + SCOPES_PER_QUERY, keys.size())).toArray(Long[]::new));
     }
-    return some;
+    return batch;
   }
 
-  private List<Rows> ask(Script script, Binds binds) {
+  private Results query(Script script, Binds binds) {
     return AutocommitConnection.withAnyIsolation(
-        login,
-        "A question of an operator",
+        dataSource,
+        "An operator query",
         connection -> new RoundTrip().add(script, binds).send(connection, null));
   }
 }

@@ -10,7 +10,7 @@ import dev.handofffence.operator.WorkContent;
 import java.util.Map;
 import java.util.Optional;
 
-/** Payload and result of a Work, as they are stored. */
+/** The stored payload, result and headers of a job. */
 record StoredContent(Row row) implements WorkContent {
 
   @Override
@@ -38,7 +38,7 @@ record StoredContent(Row row) implements WorkContent {
     return Headers.of(row.get(WORK.HEADERS));
   }
 
-  /** Returns a text without data of the application. */
+  /** Omits application data. */
   @Override
   public String toString() {
     return "WorkContent[" + payloadFormat() + "]";

@@ -6,6 +6,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
@@ -27,54 +28,50 @@ import org.jooq.Record;
 import org.jooq.Select;
 import org.jooq.TableField;
 
-/** Permits and history of a Work that was found. */
+/** Reads the most recent permits and history entries of a job. */
 final class WorkDetailsSql {
 
-  private static final int LAST = 100;
+  private static final int MAX_ROWS = 100;
 
-  /** Reads the permits and the entries, the last first. */
-  static final Script READ =
-      Script.of(
-          CommandPreambleSql.SHOW,
-          Statement.ofRows(
-              lastOf(
-                  PERMIT.SCOPE_KEY,
-                  PERMIT.WORK_ID,
-                  List.of(PERMIT.LEASE_GENERATION),
-                  List.of(PERMIT.ATTEMPT, PERMIT.STATE, PERMIT.GRANTED_AT, PERMIT.SETTLED_AT))),
-          Statement.ofRows(
-              lastOf(
-                  WORK_HISTORY.SCOPE_KEY,
-                  WORK_HISTORY.WORK_ID,
-                  List.of(
-                      WORK_HISTORY.RECORDED_AT,
-                      WORK_HISTORY.LEASE_GENERATION,
-                      WORK_HISTORY.STEP,
-                      WORK_HISTORY.EVENT),
-                  List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON))));
+  static final Statement PERMITS =
+      Statement.ofRows(
+          lastOf(
+              PERMIT.SCOPE_KEY,
+              PERMIT.WORK_ID,
+              List.of(PERMIT.LEASE_GENERATION),
+              List.of(PERMIT.ATTEMPT, PERMIT.STATE, PERMIT.GRANTED_AT, PERMIT.SETTLED_AT)));
+
+  static final Statement HISTORY =
+      Statement.ofRows(
+          lastOf(
+              WORK_HISTORY.SCOPE_KEY,
+              WORK_HISTORY.WORK_ID,
+              List.of(
+                  WORK_HISTORY.RECORDED_AT,
+                  WORK_HISTORY.LEASE_GENERATION,
+                  WORK_HISTORY.STEP,
+                  WORK_HISTORY.EVENT),
+              List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON)));
+
+  static final Script READ = Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY);
 
   private WorkDetailsSql() {}
 
   static Binds binds(WorkView work) {
-    return CommandPreambleSql.scope(work.scope()).set("work_id", work.workId());
+    return CommandPreambleSql.scope(work.scope()).set(CommandPreambleSql.WORK_ID, work.workId());
   }
 
-  /**
-   * Returns a Work with what {@link #READ} has told.
-   *
-   * @param happened permits and entries
-   */
-  static WorkDetails details(WorkView work, List<Rows> happened) {
+  static WorkDetails details(WorkView work, Results results) {
     return new WorkDetails(
         work,
-        oldestFirst(happened.get(0), WorkDetailsSql::permit),
-        oldestFirst(happened.get(1), WorkDetailsSql::entry));
+        oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+        oldestFirst(results.of(HISTORY), WorkDetailsSql::entry));
   }
 
   private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> read) {
-    List<T> turned = new ArrayList<>(newestFirst.map(read));
-    Collections.reverse(turned);
-    return turned;
+    List<T> reversed = new ArrayList<>(newestFirst.map(read));
+    Collections.reverse(reversed);
+    return reversed;
   }
 
   private static PermitView permit(Row row) {
@@ -107,6 +104,6 @@ final class WorkDetailsSql {
         .where(scopeKey.eq(CommandPreambleSql.SCOPE_KEY))
         .and(workId.eq(CommandPreambleSql.WORK_ID))
         .orderBy(order.stream().map(Field::desc).toList())
-        .limit(inline(LAST));
+        .limit(inline(MAX_ROWS));
   }
 }

@@ -32,7 +32,7 @@ record WorkSnapshot(
     Optional<Instant> cancelRequestedAt)
     implements WorkView {
 
-  /** Returns a text without scope and key, which may name a customer. */
+  /** Omits the scope and key, which may identify a customer. */
   @Override
   public String toString() {
     return "WorkView["

@@ -27,10 +27,10 @@ import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.SelectConditionStep;
 
-/** One Work as operators see it, without its payload. */
+/** Selects and decodes the columns of a {@link WorkView}. */
 final class WorkViewSql {
 
-  /** Of the last attempt that has said something; a Work that succeeded needs no code. */
+  /** The final code or the latest attempt code; null for a job that succeeded. */
   static final Field<String> CODE =
       when(
               WORK_STATE.STATE.ne(inline("succeeded")),
@@ -70,21 +70,13 @@ final class WorkViewSql {
 
   private WorkViewSql() {}
 
-  /**
-   * Reads Works of the scope of the trip.
-   *
-   * @param more columns beside those of the view
-   */
-  static SelectConditionStep<Record> ofWorks(Condition which, Field<?>... more) {
-    return ofAnyScope(WORK_STATE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY).and(which), more);
+  /** Selects jobs of the bound scope, with optional extra columns. */
+  static SelectConditionStep<Record> ofScope(Condition condition, Field<?>... more) {
+    return ofAnyScope(WORK_STATE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY).and(condition), more);
   }
 
-  /**
-   * Reads Works of the scopes that the transaction has named.
-   *
-   * @param more columns beside those of the view
-   */
-  static SelectConditionStep<Record> ofAnyScope(Condition which, Field<?>... more) {
+  /** Selects jobs of all visible scopes, with optional extra columns. */
+  static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... more) {
     return select(COLUMNS)
         .select(more)
         .from(WORK_STATE)
@@ -92,7 +84,7 @@ final class WorkViewSql {
         .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
         .join(SCOPE)
         .on(SCOPE.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
-        .where(which);
+        .where(condition);
   }
 
   static WorkView view(Row row) {
@@ -122,12 +114,12 @@ final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
   }
 
-  private static <T> Select<Record1<T>> last(Field<T> column, Condition which) {
+  private static <T> Select<Record1<T>> last(Field<T> column, Condition condition) {
     return select(column)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
         .and(PERMIT.WORK_ID.eq(WORK_STATE.WORK_ID))
-        .and(which)
+        .and(condition)
         .orderBy(PERMIT.LEASE_GENERATION.desc())
         .limit(inline(1));
   }

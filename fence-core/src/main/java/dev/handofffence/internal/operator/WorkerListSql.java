@@ -23,11 +23,13 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** The workers of a store, and the request that one takes no more Work. */
+/** Lists workers and sets their drain flag. */
 final class WorkerListSql {
 
-  private static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
-  private static final Param<Boolean> DRAIN = param("drain", SQLDataType.BOOLEAN);
+  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
+
+  static final Param<UUID> WORKER_ID = param("worker_id", SQLDataType.UUID);
+  static final Param<Boolean> DRAIN = param("drain", SQLDataType.BOOLEAN);
 
   private static final Field<Duration> SINCE_HEARTBEAT =
       field(
@@ -35,30 +37,28 @@ final class WorkerListSql {
               CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), WORKER.HEARTBEAT_AT)
           .as("since_heartbeat");
 
-  /** Those that reported last. */
-  static final Script LIST =
-      Script.of(
-          Statement.ofRows(
-              select(WORKER.fields())
-                  .select(SINCE_HEARTBEAT)
-                  .from(WORKER)
-                  .orderBy(WORKER.HEARTBEAT_AT.desc())
-                  .limit(param("limit", SQLDataType.INTEGER))));
+  static final Statement WORKERS =
+      Statement.ofRows(
+          select(WORKER.fields())
+              .select(SINCE_HEARTBEAT)
+              .from(WORKER)
+              .orderBy(WORKER.HEARTBEAT_AT.desc())
+              .limit(LIMIT));
 
-  /**
-   * Makes the request or takes it back. One row, if there is such a worker that has not stopped.
-   */
-  static final Script REQUEST =
-      Script.of(
-          Statement.of(select(StoreSql.EPOCH_LOCK)),
-          Statement.ofRows(
-              update(WORKER)
-                  .set(
-                      WORKER.DRAIN_REQUESTED_AT,
-                      when(DRAIN, coalesce(WORKER.DRAIN_REQUESTED_AT, SessionSettings.clock())))
-                  .where(WORKER.WORKER_ID.eq(WORKER_ID))
-                  .and(WORKER.STOPPED_AT.isNull())
-                  .returning(WORKER.WORKER_ID)));
+  static final Script LIST = Script.of(WORKERS);
+
+  static final Statement SET_DRAINING =
+      Statement.ofRows(
+          update(WORKER)
+              .set(
+                  WORKER.DRAIN_REQUESTED_AT,
+                  when(DRAIN, coalesce(WORKER.DRAIN_REQUESTED_AT, SessionSettings.clock())))
+              .where(WORKER.WORKER_ID.eq(WORKER_ID))
+              .and(WORKER.STOPPED_AT.isNull())
+              .returning(WORKER.WORKER_ID));
+
+  /** Sets or clears the drain flag. Returns no row if the worker is unknown or has stopped. */
+  static final Script REQUEST = Script.of(Statement.of(select(StoreSql.EPOCH_LOCK)), SET_DRAINING);
 
   private WorkerListSql() {}
 

@@ -1,4 +1,4 @@
-/** Decisions of people and reconcilers, what they see, and retention. */
+/** Operator queries and commands, cancellation and reconciliation. */
 @NullMarked
 package dev.handofffence.internal.operator;
 

@@ -5,19 +5,14 @@ import dev.handofffence.Problem;
 import java.util.function.Supplier;
 import org.jooq.exception.DataAccessException;
 
-/** Tells a lock that was not to be had as a refusal: nothing was written then. */
-final class Refusable {
+/** Translates lock timeouts to DUR118. */
+final class LockTimeouts {
 
   static final String LOCK_NOT_AVAILABLE = "55P03";
 
-  private Refusable() {}
+  private LockTimeouts() {}
 
-  /**
-   * Runs a transaction.
-   *
-   * @throws FenceException DUR118 when it waited too long for a lock
-   */
-  static <T> T run(Supplier<T> transaction) {
+  static <T> T translate(Supplier<T> transaction) {
     try {
       return transaction.get();
     } catch (DataAccessException e) {

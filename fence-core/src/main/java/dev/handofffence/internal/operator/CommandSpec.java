@@ -12,34 +12,34 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decision that is wanted, with its conditions (protocol section 7). The next state of the Work
- * is decided by {@link dev.handofffence.internal.dispatch.TransitionSql}.
+ * A command with its preconditions (protocol section 7). {@link
+ * dev.handofffence.internal.dispatch.TransitionSql} determines the next state.
  *
- * @param everywhere where to look when a filter names neither a Work nor a state
- * @param result of the effect; null when it has none or none is known
- * @param wasRestored whether effects since the last epoch may have been forgotten
- * @param objection returns the condition that a Work does not meet; null when it meets all
+ * @param defaultSource the candidates if the filter has no ID, key or state
+ * @param result the result of the effect, or null if there is none
+ * @param wasRestored whether commits of earlier epochs may have been lost
+ * @param refusal returns why a job is refused, or null if it is eligible
  */
-record Proposal(
+record CommandSpec(
     CommandKind kind,
-    Source everywhere,
+    Source defaultSource,
     Decision decision,
     @Nullable KnownResult result,
     boolean wasRestored,
-    Function<LockedWork, @Nullable Problem> objection) {
+    Function<LockedWork, @Nullable Problem> refusal) {
 
-  static Proposal cancel() {
-    return new Proposal(
-        CommandKind.CANCEL, Source.UNENDED, Decision.CANCELED, null, true, work -> null);
+  static CommandSpec cancel() {
+    return new CommandSpec(
+        CommandKind.CANCEL, Source.UNFINISHED, Decision.CANCELED, null, true, work -> null);
   }
 
   /**
-   * Settles an effect that is in doubt.
+   * Resolves an ambiguous effect.
    *
-   * @param kind RESOLVE, or RECONCILE, which does not count where no provider can tell
+   * @param kind RESOLVE or RECONCILE; manual-resolution contracts refuse the latter
    */
-  static Proposal prove(CommandKind kind, boolean isApplied, @Nullable KnownResult result) {
-    return new Proposal(
+  static CommandSpec resolve(CommandKind kind, boolean isApplied, @Nullable KnownResult result) {
+    return new CommandSpec(
         kind,
         Source.SUSPENDED,
         isApplied ? Decision.APPLIED : Decision.NOT_APPLIED,
@@ -50,76 +50,74 @@ record Proposal(
             return Problem.TRANSITION_REJECTED;
           }
           boolean isProof =
-              work.isInDoubt()
+              work.isAmbiguous()
                   && (kind == CommandKind.RESOLVE || !isManual(work))
                   && (result == null
                       ? !isApplied || !isManual(work) || !hasResult(work)
-                      : result.fits(work.resultFormat()));
+                      : result.isCompatible(work.resultFormat()));
           return isProof ? null : Problem.EVIDENCE_REQUIRED;
         });
   }
 
-  static Proposal retry() {
-    return new Proposal(
+  static CommandSpec retry() {
+    return new CommandSpec(
         CommandKind.RETRY,
-        Source.UNENDED_OR_WITHOUT_EFFECT,
+        Source.NOT_SUCCEEDED,
         Decision.RETRIED,
         null,
         true,
-        Proposal::objectionToRunning);
+        CommandSpec::retryRefusal);
   }
 
-  static Proposal release(boolean wasRestored) {
-    return new Proposal(
+  static CommandSpec release(boolean wasRestored) {
+    return new CommandSpec(
         CommandKind.RELEASE,
-        Source.OF_OLD_EPOCH,
+        Source.OLD_EPOCH,
         Decision.RELEASED,
         null,
         wasRestored,
-        work -> isHeldUp(work) || work.isOfOldEpoch() ? null : Problem.TRANSITION_REJECTED);
+        work -> awaitsRelease(work) || work.hasOldEpoch() ? null : Problem.TRANSITION_REJECTED);
   }
 
-  /** Whether it makes Work run, which must not happen in a disabled scope. */
-  boolean letsWorkRun() {
+  /** Whether the command makes jobs runnable, which a disabled scope forbids. */
+  boolean makesRunnable() {
     return decision == Decision.RETRIED || decision == Decision.RELEASED;
   }
 
-  /** Whether it is about the Work as it was looked at; a cancellation is wanted in any case. */
-  boolean restsOnARevision() {
+  /** Whether the command is valid only for the revision that was read. */
+  boolean checksRevision() {
     return decision != Decision.CANCELED;
   }
 
-  /** Whether the Work keeps its state, and its row only records the decision. */
   boolean keepsStateOf(LockedWork work) {
-    return work.isLeased() || (decision == Decision.RELEASED && !isHeldUp(work));
+    return work.isLeased() || (decision == Decision.RELEASED && !awaitsRelease(work));
   }
 
-  /** Tells apart decisions of one kind under the same id. */
+  /** Returns the arguments that are part of the command's fingerprint. */
   String content() {
     return decision
         + (wasRestored ? " restored" : "")
         + (result == null ? "" : " " + HexFormat.of().formatHex(result.bytes()));
   }
 
-  private static @Nullable Problem objectionToRunning(LockedWork work) {
+  private static @Nullable Problem retryRefusal(LockedWork work) {
     if (work.isLeased()) {
       return Problem.TRANSITION_REJECTED;
     } else if (work.deadlineHasPassed()) {
       return Problem.DEADLINE_PASSED;
-    } else if (work.lastStartHasPassed()) {
+    } else if (work.startDeadlineHasPassed()) {
       return Problem.TRANSITION_REJECTED;
     } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {
       return Problem.CANCELLATION_REQUESTED;
     }
-    return work.isInDoubt() && !mayBeRepeated(work) ? Problem.EVIDENCE_REQUIRED : null;
+    return work.isAmbiguous() && !mayBeRepeated(work) ? Problem.EVIDENCE_REQUIRED : null;
   }
 
   private static boolean isSuspended(LockedWork work) {
     return work.view().state() == WorkState.SUSPENDED && !work.isLeased();
   }
 
-  /** Whether it goes on as soon as it is released. */
-  private static boolean isHeldUp(LockedWork work) {
+  private static boolean awaitsRelease(LockedWork work) {
     SuspendReason reason = work.view().suspendReason().orElse(null);
     return reason == SuspendReason.CONTRACT_UNAVAILABLE || reason == SuspendReason.EPOCH_CHANGED;
   }
