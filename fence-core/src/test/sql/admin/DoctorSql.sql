@@ -4,14 +4,14 @@ select pg_backend_pid()::bigint as number;
 -- DoctorSql.CONNECTIONS
 select count(*) as number,
   current_setting('max_connections')::bigint
-    - current_setting('superuser_reserved_connections')::bigint as most
+    - current_setting('superuser_reserved_connections')::bigint as max
 from pg_catalog.pg_stat_activity a
 where a.backend_type = 'client backend'
 ;
 
--- DoctorSql.OLD_TRANSACTIONS[0]
+-- DoctorSql.OLD_TRANSACTIONS
 select t.name, t.seconds
-from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown login') as name,
+from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown role') as name,
         extract(epoch from clock_timestamp() - a.xact_start)::bigint as seconds
       from pg_catalog.pg_stat_activity a
       where a.datname = current_database() and a.pid <> pg_backend_pid()
@@ -21,27 +21,37 @@ from (select 'session ' || a.pid || ' of ' || coalesce(a.usename, 'an unknown lo
         extract(epoch from clock_timestamp() - p.prepared)::bigint
       from pg_catalog.pg_prepared_xacts p
       where p.database = current_database()) as t
-where t.seconds >= :longest
+where t.seconds >= :max_age_seconds
 order by t.seconds desc
 limit 10
 ;
 
 -- DoctorSql.OLD_WORK
-select 1::bigint as number
-where exists (select from durable.dispatch_queue p
-              where p.state = 'ready' and p.epoch_no < (select s.epoch_no from durable.store s))
-;
+select durable.store.epoch_no
+from durable.store
+where exists (
+  select 1 as one
+  from durable.dispatch_queue
+  where (
+    durable.dispatch_queue.state = cast('ready' as durable.dispatch_state)
+    and durable.dispatch_queue.epoch_no < durable.store.epoch_no
+  )
+);
 
 -- DoctorSql.OLD_WORKERS
-select w.display_name as name
-from durable.worker w join durable.store s on s.active_epoch <> w.epoch
-where w.stopped_at is null and w.heartbeat_at > clock_timestamp() - interval '1 minute'
-order by 1
-limit 10
-;
+select durable.worker.display_name
+from durable.worker
+  join durable.store
+    on durable.store.active_epoch <> durable.worker.epoch
+where (
+  durable.worker.stopped_at is null
+  and durable.worker.heartbeat_at > clock_timestamp() - interval '1 minute'
+)
+order by durable.worker.display_name
+fetch next 10 rows only;
 
 -- DoctorSql.ROLES
-with given as (
+with grants as (
   select c.relname::text as object, g.grantee, g.privilege_type
   from pg_catalog.pg_namespace n
     join pg_catalog.pg_class c on c.relnamespace = n.oid
@@ -55,17 +65,17 @@ with given as (
   where n.nspname = 'durable' and g.grantee <> f.proowner),
 services as (
   select g.grantee as oid,
-    case when bool_or(g.object = 'notice' and g.privilege_type = 'DELETE') then 'runtime'
+    case when bool_or(g.object = 'completion_event' and g.privilege_type = 'DELETE') then 'runtime'
       when bool_or(g.object = 'dispatch' and g.privilege_type = 'DELETE') then 'operator'
       when bool_or(g.object = 'remove_workers') then 'retention'
       when bool_or(g.object = 'due_completion_event') then 'dispatcher'
       when bool_or(g.object = 'all_scopes') then 'viewer' end as service
-  from given g
+  from grants g
   group by g.grantee
   union all
   select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
 select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
-  current_database()::text as name, r.rolsuper or r.rolbypassrls as powerful
+  current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
 from services s join pg_catalog.pg_roles r on r.oid = s.oid
 where s.service is not null
 order by s.service, r.rolname
@@ -79,7 +89,7 @@ union all
 select 'standby', 'on' where pg_is_in_recovery()
 ;
 
--- DoctorSql.SETTINGS[0]
+-- DoctorSql.SETTINGS
 select s.name, coalesce(own.value,
     case when s.source in ('default', 'configuration file', 'command line', 'override',
       'environment variable') then s.setting else s.boot_val end) as setting

@@ -1,13 +1,10 @@
--- RoleSql.CREATES
-select 'schema ' || n.nspname as object
-from pg_catalog.pg_namespace n
-where n.nspname = 'durable' and pg_catalog.has_schema_privilege(((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))[1]::name, n.oid, 'CREATE')
+-- RoleSql.ATTRIBUTES
+select p.attribute as object
+from pg_catalog.pg_roles r
+cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
+    ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
+where r.rolname in (:role) and p.enabled
+order by 1
 ;
 
 -- RoleSql.GRANTS
@@ -18,68 +15,36 @@ from pg_catalog.pg_namespace n
     on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
   cross join (values ('SELECT'), ('INSERT'), ('UPDATE')) as p (privilege)
 where n.nspname = 'durable'
-  and pg_catalog.has_column_privilege(((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))[1]::name, c.oid, a.attnum, p.privilege)
+  and pg_catalog.has_column_privilege(:role::name, c.oid, a.attnum, p.privilege)
 union all
 select c.relname, '', p.privilege
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p', 'v', 'm')
   cross join (values ('DELETE'), ('TRUNCATE'), ('TRIGGER'), ('REFERENCES')) as p (privilege)
-where n.nspname = 'durable' and pg_catalog.has_table_privilege(((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))[1]::name, c.oid, p.privilege)
+where n.nspname = 'durable' and pg_catalog.has_table_privilege(:role::name, c.oid, p.privilege)
 union all
 select c.relname, '', p.privilege
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'S'
   cross join (values ('USAGE'), ('SELECT'), ('UPDATE')) as p (privilege)
-where n.nspname = 'durable' and pg_catalog.has_sequence_privilege(((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))[1]::name, c.oid, p.privilege)
+where n.nspname = 'durable' and pg_catalog.has_sequence_privilege(:role::name, c.oid, p.privilege)
 union all
 select f.proname, '', 'EXECUTE'
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_proc f on f.pronamespace = n.oid
-where n.nspname = 'durable' and pg_catalog.has_function_privilege(((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))[1]::name, f.oid, 'EXECUTE')
+where n.nspname = 'durable' and pg_catalog.has_function_privilege(:role::name, f.oid, 'EXECUTE')
+union all
+select 'schema durable', '', p.privilege
+from (values ('USAGE'), ('CREATE')) as p (privilege)
+where pg_catalog.has_schema_privilege(:role::name, 'durable', p.privilege)
 ;
 
 -- RoleSql.MEMBERSHIPS
 select distinct r.rolname as object
 from pg_catalog.pg_roles r
   cross join pg_catalog.pg_roles me
-where me.rolname = any ((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))
-  and r.rolname <> all ((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))
+where me.rolname = :role
+  and r.rolname <> :role
   and (r.rolsuper or r.rolbypassrls
     or r.rolname in ('pg_read_all_data', 'pg_write_all_data')
     or r.oid in (select n.nspowner from pg_catalog.pg_namespace n where n.nspname = 'durable'))
@@ -101,27 +66,15 @@ from (select n.nspname, n.nspowner, 'schema ' || n.nspname
       from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
      ) as o (schema, owner, object)
   join pg_catalog.pg_roles me on me.oid = o.owner
-where o.schema = 'durable' and me.rolname = any ((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end))
+where o.schema = 'durable' and me.rolname = :role
 order by 1
 ;
 
--- RoleSql.POWERS
-select r.rolname || ' is ' || p.privilege as object, p.privilege
+-- RoleSql.SESSION_ATTRIBUTES
+select p.attribute as object
 from pg_catalog.pg_roles r
-  cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
-    ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (privilege, has)
-where r.rolname = any ((case when cardinality(cast(
-  :roles
-  as varchar[]
-)) = 0 then array[current_user, session_user]::varchar[] else cast(
-  :roles
-  as varchar[]
-) end)) and p.has
-order by 1, 2
+cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
+    ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
+where r.rolname in (current_user, session_user) and p.enabled
+order by 1
 ;

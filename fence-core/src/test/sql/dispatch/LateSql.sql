@@ -65,7 +65,7 @@ with
       :scope_key,
       own_permit.lease_generation,
       cast(:work_id as uuid),
-      'quarantined',
+      'late_outcome',
       case
         when :code = '' then 'succeeded'
         else :code

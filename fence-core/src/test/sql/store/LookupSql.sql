@@ -20,7 +20,27 @@ select
     true
   );
 
--- LookupSql.BY_KEY[1]
+-- LookupSql.BY_KEY[1]: LookupSql.FIND
+-- LookupSql.BY_KEY[2]
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_scopes', true),
+      ''
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  );
+
+-- LookupSql.FIND
 select
   durable.work_state.work_id,
   durable.scope.scope_id,
@@ -85,22 +105,3 @@ where (
   and durable.work.idempotency_key between :key and :key
   and durable.work_state.idempotency_key between :key and :key
 );
-
--- LookupSql.BY_KEY[2]
-select
-  pg_catalog.set_config(
-    'durable.scopes',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_scopes', true),
-      ''
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'enable_seqscan',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_seqscan', true),
-      ''
-    ),
-    true
-  );

@@ -1,4 +1,37 @@
--- CompletionSql.FIND[0]
+-- CompletionSql.CLAIM[0]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  ),
+  case
+    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+  end;
+
+-- CompletionSql.CLAIM[1]: StoreSql.READ
+-- CompletionSql.CLAIM[2]: CompletionSql.DELETE
+-- CompletionSql.CLAIM[3]: CompletionSql.READ_WORK
+
+-- CompletionSql.DELETE
+delete from durable.completion_event
+where (
+  durable.completion_event.scope_key = :scope_key
+  and durable.completion_event.work_id in (
+    select durable.work.work_id
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+    for no key update skip locked
+  )
+  and durable.completion_event.revision <= :revision
+)
+returning durable.completion_event.work_id;
+
+-- CompletionSql.DUE
 select due.scope_key, due.work_id, due.revision, due.contract_key
 from
   durable.contract,
@@ -26,14 +59,16 @@ where ((durable.contract.name || '/') || durable.contract.version) = any (
 order by due.due_at
 fetch next :limit rows only;
 
--- CompletionSql.PUT_OFF[0]
+-- CompletionSql.FIND[0]: CompletionSql.DUE
+
+-- CompletionSql.POSTPONE[0]
 select pg_catalog.set_config(
   'durable.scopes',
   '{' || :scope_key || '}',
   true
 );
 
--- CompletionSql.PUT_OFF[1]
+-- CompletionSql.POSTPONE[1]
 update durable.completion_event
 set
   attempts = (durable.completion_event.attempts + 1),
@@ -45,37 +80,7 @@ where (
   and durable.completion_event.revision = :revision
 );
 
--- CompletionSql.TAKE[0]
-select
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.set_config(
-    'durable.scopes',
-    '{' || :scope_key || '}',
-    true
-  ),
-  case
-    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
-  end;
-
--- CompletionSql.TAKE[1]: StoreSql.READ
--- CompletionSql.TAKE[2]
-delete from durable.completion_event
-where (
-  durable.completion_event.scope_key = :scope_key
-  and durable.completion_event.work_id in (
-    select durable.work.work_id
-    from durable.work
-    where (
-      durable.work.scope_key = :scope_key
-      and durable.work.work_id = cast(:work_id as uuid)
-    )
-    for no key update skip locked
-  )
-  and durable.completion_event.revision <= :revision
-)
-returning durable.completion_event.work_id;
-
--- CompletionSql.TAKE[3]
+-- CompletionSql.READ_WORK
 select
   durable.work_state.work_id,
   durable.scope.scope_id,

@@ -1,27 +1,31 @@
--- WorkerSql.ENTER[0]
-select
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.set_config('synchronous_commit', 'off', true);
-
--- WorkerSql.ENTER[1]: StoreSql.READ
-
--- WorkerSql.LEAVE[0]
+-- WorkerSql.DEREGISTER[0]
 update durable.worker
 set
   stopped_at = pg_catalog.clock_timestamp(),
   idle_until = null
 where durable.worker.worker_id = cast(:worker_id as uuid);
 
+-- WorkerSql.HEARTBEAT[0]: WorkerSql.UPSERT
+
 -- WorkerSql.LISTEN[0]: WakeSql.LISTEN
 
--- WorkerSql.REPORT[0]
+-- WorkerSql.PREAMBLE[0]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('synchronous_commit', 'off', true);
+
+-- WorkerSql.PREAMBLE[1]: StoreSql.READ
+
+-- WorkerSql.UNLISTEN[0]: WakeSql.UNLISTEN
+
+-- WorkerSql.UPSERT
 insert into durable.worker (worker_id, display_name, epoch, idle_until)
 select
   cast(:worker_id as uuid),
   :display_name,
   cast(:epoch as uuid),
   case
-    when :idle then (pg_catalog.clock_timestamp() + :life_micros * interval '1 microsecond')
+    when :idle then (pg_catalog.clock_timestamp() + (:ttl_micros * interval '1 microsecond'))
     else null
   end
 from durable.store
@@ -39,5 +43,3 @@ set
   heartbeat_at = pg_catalog.clock_timestamp(),
   idle_until = excluded.idle_until
 returning (durable.worker.drain_requested_at is not null) as drains;
-
--- WorkerSql.UNLISTEN[0]: WakeSql.UNLISTEN

@@ -124,7 +124,7 @@ class InvalidInputTest {
             return getConnection();
           }
         },
-        "is the JDBC URL right");
+        "check the JDBC URL");
   }
 
   @ParameterizedTest
@@ -134,7 +134,7 @@ class InvalidInputTest {
           """
           28P01 | the password or the role is wrong
           28000 | the role does not exist
-          53300 | the server has no connection left
+          53300 | the server has too many connections
           57P03 | the server is starting or stopping
           08006 | the connection failed or was lost
           """)

@@ -22,7 +22,7 @@ final class DriverModes {
       return Optional.of("readOnly=true is not supported; use a read-write connection");
     }
     if (!connection.isWrapperFor(PGConnection.class)) {
-      return Optional.of("the connection is not one of PostgreSQL's driver");
+      return Optional.of("the connection does not use the PostgreSQL JDBC driver");
     }
     PGConnection driver = connection.unwrap(PGConnection.class);
     if (!SUPPORTED.contains(driver.getPreferQueryMode())) {

@@ -23,7 +23,7 @@ final class GrantedRolesSql {
           resultQuery(
                   """
                   select case when not bool_or(pg_catalog.pg_has_role(g.grantee, 'USAGE'))
-                    then string_agg(pg_catalog.pg_get_userbyid(g.grantee) || ' is its ' || s.service, ', ' order by s.service desc)
+                    then string_agg(pg_catalog.pg_get_userbyid(g.grantee) || ' is its ' || s.service || ' role', ', ' order by s.service desc)
                     end as roles
                   from (select 'runtime', c.relacl, c.relowner, 'INSERT' from pg_catalog.pg_class c
                         where c.relnamespace = (select oid from pg_catalog.pg_namespace where nspname = 'durable')

@@ -19,27 +19,27 @@ import org.postgresql.util.PSQLException;
 public final class SqlFailure {
 
   private static final String GRANT_HINT =
-      "log in as the role that was granted for this service, and run"
+      "connect as the role configured for this service, and run"
           + " db/roles/grant-roles.sql after every migration";
 
   /** The explanation and remedy for each SQLSTATE. */
   private static final Map<String, String> HINTS =
       Map.ofEntries(
           entry("25006", "the server or the transaction is read-only: connect to the primary"),
-          entry("25P02", "the transaction has failed before: roll it back"),
+          entry("25P02", "the transaction is already aborted: roll it back"),
           entry("28000", "the role does not exist, may not log in, or pg_hba.conf refuses it"),
           entry("28P01", "the password or the role is wrong"),
           entry("3D000", "the database does not exist"),
           entry("3F000", "the durable schema is missing: apply the Flyway migrations"),
           entry("40001", "roll back and run the whole transaction again"),
           entry("40P01", "a deadlock: roll back and run the whole transaction again"),
-          entry("42501", "the login lacks a privilege: " + GRANT_HINT),
+          entry("42501", "the role lacks a privilege: " + GRANT_HINT),
           entry(
               "42P01", "the durable schema is missing or incomplete: apply the Flyway migrations"),
-          entry("53300", "the server has no connection left"),
+          entry("53300", "the server has too many connections"),
           entry("55P03", "a lock was not available within lock_timeout: try again"),
-          entry("57014", "the statement was cancelled, by statement_timeout or by a request"),
-          entry("57P01", "the server ended the session"),
+          entry("57014", "the statement was canceled by statement_timeout or a cancel request"),
+          entry("57P01", "the server terminated the session"),
           entry("57P02", "the server crashed"),
           entry("57P03", "the server is starting or stopping"));
 
@@ -74,7 +74,10 @@ public final class SqlFailure {
   public static DataAccessException ofUnknownRole(
       String operation, String roles, SQLException failure) {
     return failed(
-        operation, "42501", "the login is none that the store was set up for: " + roles, failure);
+        operation,
+        "42501",
+        "the role lacks privileges on schema durable. Use a service role of the store:  " + roles,
+        failure);
   }
 
   private static DataAccessException failed(
@@ -88,8 +91,8 @@ public final class SqlFailure {
     return failed(
         operation,
         "42501",
-        "the connection does not act as the role that owns the schema: log in as a member of it and"
-            + " say so in the JDBC URL, options=-c%20role=<owner>",
+        "the connection must use the role that owns the schema: connect as a member of that role and"
+            + " add options=-c%20role=<owner> to the JDBC URL",
         failure);
   }
 
@@ -148,8 +151,8 @@ public final class SqlFailure {
     String state = sqlState(failure);
     if (state == null) {
       return failure instanceof SQLTransientException
-          ? "the pool gave no connection in time: all were in use, or the server did not answer"
-          : "the data source gave no connection; is the JDBC URL right";
+          ? "timed out waiting for a connection: the pool is exhausted or the server is not responding"
+          : "could not obtain a connection; check the JDBC URL";
     }
     return "SQLSTATE "
         + state

@@ -15,9 +15,10 @@ public final class Identifiers {
       throw new FenceException(
           Problem.INVALID_REQUEST,
           kind
-              + " of "
-              + value.length()
-              + " characters; allowed are 1 to 200 of A-Z a-z 0-9 . _ : -");
+              + " must be 1 to 200 characters from A-Z a-z 0-9 . _ : -, but "
+              + (value.isEmpty() || value.length() > MAX_LENGTH
+                  ? "had " + value.length() + " characters"
+                  : "contained another character"));
     }
     return value;
   }

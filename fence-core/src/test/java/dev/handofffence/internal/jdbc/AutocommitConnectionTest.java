@@ -58,7 +58,7 @@ class AutocommitConnectionTest {
         assertThat(claimed.isClosed()).isFalse();
         assertThatThrownBy(() -> AutocommitConnection.with(pool, "Testing", c -> true))
             .isInstanceOf(FenceException.class)
-            .hasMessageContaining("the pool gave no connection in time");
+            .hasMessageContaining("timed out waiting for a connection");
       }
     }
   }
