@@ -17,6 +17,7 @@ import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.LostLease;
 import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.handoff.Invocation;
@@ -215,8 +216,8 @@ final class Library implements AutoCloseable {
   private AttemptOutcome report(Subject work, int generation, Exit exit) {
     Claim claim = claim(work, generation);
     return exit == Exit.SUCCEEDED
-        ? AttemptOutcome.succeeded(claim, new byte[] {1})
-        : AttemptOutcome.of(
+        ? Outcomes.succeeded(claim, new byte[] {1})
+        : Outcomes.of(
             claim,
             dev.handofffence.internal.dispatch.Exit.valueOf(exit.name()),
             "report-" + reports++);

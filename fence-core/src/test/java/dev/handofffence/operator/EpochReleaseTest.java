@@ -15,10 +15,10 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.Leases;
+import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
@@ -172,7 +172,7 @@ class EpochReleaseTest {
       assertThatThrownBy(
               () ->
                   before.finishOne(
-                      connection, AttemptOutcome.succeeded(old, null), Duration.ofSeconds(5)))
+                      connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5)))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));

@@ -16,6 +16,7 @@ import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.LostLease;
 import dev.handofffence.internal.dispatch.LostLeases;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.ReconciliationWriter;
 import dev.handofffence.internal.operator.Reconciliations;
@@ -153,8 +154,8 @@ public final class OperatorFixture implements AutoCloseable {
   public NextState end(Claim claim, Exit exit) {
     AttemptOutcome report =
         exit == Exit.SUCCEEDED
-            ? AttemptOutcome.succeeded(claim, new byte[] {'x'})
-            : AttemptOutcome.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
+            ? Outcomes.succeeded(claim, new byte[] {'x'})
+            : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
     try (Connection connection = store.database.runtime().getConnection()) {
       return new Leases(store.identity(), worker).finishOne(connection, report, PATIENCE);
     } catch (SQLException e) {

@@ -23,15 +23,6 @@ public final class AttemptOutcome {
     this.result = result;
   }
 
-  public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
-    return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result);
-  }
-
-  /** Creates an outcome other than success. */
-  public static AttemptOutcome of(Claim claim, Exit exit, String code) {
-    return new AttemptOutcome(claim, exit, code, null);
-  }
-
   public Claim claim() {
     return claim;
   }

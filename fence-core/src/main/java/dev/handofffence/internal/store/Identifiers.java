@@ -15,10 +15,9 @@ public final class Identifiers {
       throw new FenceException(
           Problem.INVALID_REQUEST,
           kind
-              + " must be 1 to 200 characters from A-Z a-z 0-9 . _ : -, but "
-              + (value.isEmpty() || value.length() > MAX_LENGTH
-                  ? "had " + value.length() + " characters"
-                  : "contained another character"));
+              + " must be 1 to 200 characters from A-Z a-z 0-9 . _ : -, but was an invalid string of "
+              + value.length()
+              + " characters");
     }
     return value;
   }
@@ -39,10 +38,5 @@ public final class Identifiers {
         || c == '.'
         || c == '_'
         || c == ':';
-  }
-
-  /** Returns a placeholder for logs, because an identifier may identify a customer. */
-  public static String masked(String kind, String value) {
-    return kind + "[" + value.length() + " characters]";
   }
 }

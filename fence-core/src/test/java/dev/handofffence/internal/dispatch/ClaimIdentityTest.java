@@ -66,7 +66,7 @@ class ClaimIdentityTest {
       Claim claim = store.lease(Store.SCOPE, work, worker.id);
       String before = store.everythingOf(work);
 
-      assertThat(worker.takeBeside(free)).isEmpty();
+      assertThat(worker.claimPartitionOf(free)).isEmpty();
       assertThat(worker.renew(claim)).isNull();
       assertThat(worker.finish(claim, Exit.SUCCEEDED)).isNull();
       assertThat(worker.finish(claim, Exit.RETRY)).isNull();

@@ -55,7 +55,7 @@ class CommitTest {
 
     try (CallerSession other = CallerSession.open(store.database)) {
       lockDispatch(other, locked);
-      assertThat(worker.takeBeside(free))
+      assertThat(worker.claimPartitionOf(free))
           .extracting(claimed -> claimed.claim().workId())
           .containsExactly(free);
     }
@@ -78,7 +78,7 @@ class CommitTest {
               + work
               + "'");
       assertThat(worker.finish(claim, exit)).isNull();
-      var outcome = worker.endAloneInBackground(claim, exit);
+      var outcome = worker.finishInBackground(claim, exit);
       worker.awaitBlockedBy(renewal);
       renewal.commit();
 
@@ -96,7 +96,7 @@ class CommitTest {
     try (CallerSession other = CallerSession.open(store.database)) {
       HandoffLocks.nameTheScope(other);
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR UPDATE");
-      var outcome = worker.endAloneInBackground(claim, Exit.RETRY);
+      var outcome = worker.finishInBackground(claim, Exit.RETRY);
       worker.awaitBlockedBy(other);
 
       assertThat(
@@ -157,7 +157,7 @@ class CommitTest {
               + " WHERE work_id = '"
               + work
               + "'");
-      var outcome = worker.endAloneInBackground(claim, Exit.NO_EFFECT);
+      var outcome = worker.finishInBackground(claim, Exit.NO_EFFECT);
       worker.awaitBlockedBy(successor);
       successor.commit();
 
@@ -175,12 +175,12 @@ class CommitTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.take(handoff, work);
+      HandoffLocks.claimBatch(handoff, work);
       handoff.execute(
           "UPDATE durable.dispatch SET deadline_at = clock_timestamp() WHERE work_id = '"
               + work
               + "'");
-      var outcome = worker.endAloneInBackground(claim, Exit.SUCCEEDED);
+      var outcome = worker.finishInBackground(claim, Exit.SUCCEEDED);
       worker.awaitBlockedBy(handoff);
       handoff.commit();
 
@@ -232,7 +232,7 @@ class CommitTest {
     worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.take(handoff, work);
+      HandoffLocks.claimBatch(handoff, work);
       Background<?> waiting = Background.start(change);
       for (int i = 0; i < 3; i++) {
         store.change(

@@ -64,7 +64,7 @@ class LateOutcomeTest {
     String before = store.everythingOf(work);
 
     assertThat(worker.finish(claim, exit)).isNull();
-    assertThat(worker.endAlone(claim, exit)).isEqualTo(next);
+    assertThat(worker.finishOne(claim, exit)).isEqualTo(next);
 
     assertThat(store.everythingOf(work)).isEqualTo(before);
   }
@@ -78,7 +78,7 @@ class LateOutcomeTest {
     store.requestCancellation(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
 
-    assertThat(worker.endAlone(claim, exit)).isEqualTo(next);
+    assertThat(worker.finishOne(claim, exit)).isEqualTo(next);
   }
 
   @Test
@@ -86,10 +86,10 @@ class LateOutcomeTest {
     UUID work = write();
     Claim claim = worker.claim(work);
     store.passDeadline(work);
-    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
     String before = store.everythingOf(work);
 
-    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
 
     assertThat(store.everythingOf(work)).isEqualTo(before);
   }
@@ -101,7 +101,7 @@ class LateOutcomeTest {
     Claim claim = worker.claim(work);
     worker.finish(claim, Exit.SUCCEEDED);
 
-    assertThat(worker.endAlone(claim, exit)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishOne(claim, exit)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("applied");
@@ -113,7 +113,7 @@ class LateOutcomeTest {
     UUID work = write();
     Claim claim = takenOver(work);
 
-    assertThat(worker.endAlone(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("leased");
     assertThat(store.permits(work)).isEqualTo("unresolved admitted");
@@ -130,7 +130,7 @@ class LateOutcomeTest {
       next.finish(next.claim(work), Exit.SUCCEEDED);
     }
 
-    assertThat(worker.endAlone(late, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishOne(late, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
@@ -149,7 +149,7 @@ class LateOutcomeTest {
     lose(claim);
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
 
-    assertThat(worker.endAlone(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishOne(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
 
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
     assertThat(store.permits(work)).isEqualTo("unresolved");
@@ -162,7 +162,7 @@ class LateOutcomeTest {
     UUID work = write();
     Claim claim = takenOver(work);
 
-    assertThat(worker.endAlone(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
+    assertThat(worker.finishOne(claim, Exit.NO_EFFECT)).isEqualTo(NextState.LATE);
 
     assertThat(store.permits(work)).isEqualTo("no_effect admitted");
     assertThat(store.dispatch(work, "ambiguous")).isEqualTo("t");
@@ -175,7 +175,7 @@ class LateOutcomeTest {
     Claim claim = takenOver(work);
     store.change("permit", work, "state = 'applied'");
 
-    worker.endAlone(claim, Exit.NO_EFFECT);
+    worker.finishOne(claim, Exit.NO_EFFECT);
 
     assertThat(store.permits(work)).startsWith("applied");
     store.change("permit", work, "state = 'no_effect'");
@@ -190,14 +190,14 @@ class LateOutcomeTest {
     Claim other = worker.claim(free);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.take(handoff, work);
+      HandoffLocks.claimBatch(handoff, work);
 
       for (Exit exit : List.of(Exit.SUCCEEDED, Exit.RETRY)) {
         assertThat(worker.finish(claim, exit)).isNull();
       }
       assertThat(worker.finish(other, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
 
-      var alone = worker.endAloneInBackground(claim, Exit.SUCCEEDED);
+      var alone = worker.finishInBackground(claim, Exit.SUCCEEDED);
       worker.awaitBlockedBy(handoff);
       handoff.commit();
       assertThat(alone.result()).isEqualTo(NextState.SUCCEEDED);
@@ -214,7 +214,7 @@ class LateOutcomeTest {
       String before = rotated.everythingOf(work);
 
       assertThat(old.finish(claim, Exit.SUCCEEDED)).isNull();
-      assertThatThrownBy(() -> old.endAlone(claim, Exit.SUCCEEDED))
+      assertThatThrownBy(() -> old.finishOne(claim, Exit.SUCCEEDED))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));

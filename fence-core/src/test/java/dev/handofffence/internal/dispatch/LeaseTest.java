@@ -54,7 +54,7 @@ class LeaseTest {
   void lease_hasConfiguredDuration() throws SQLException {
     UUID work = write();
 
-    long nanos = worker.takeBeside(work).get(0).leaseNanos();
+    long nanos = worker.claimPartitionOf(work).get(0).leaseNanos();
 
     assertThat(ask("round(extract(epoch FROM lease_expires_at - leased_at) / 60)", work))
         .isEqualTo("60");
@@ -81,7 +81,7 @@ class LeaseTest {
     leave("20 minutes", work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.take(handoff, work);
+      HandoffLocks.claimBatch(handoff, work);
 
       assertIsRenewed(worker.renewed(claim));
     }
@@ -93,7 +93,7 @@ class LeaseTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.take(handoff, work);
+      HandoffLocks.claimBatch(handoff, work);
       store.expireLease(work);
 
       assertThat(worker.settleLost(List.of(claim))).containsOnlyNulls();

@@ -137,7 +137,7 @@ class OverdueTest {
     UUID work = write();
     store.change("dispatch", work, column + " = clock_timestamp()");
 
-    assertThat(worker.takeBeside(work)).isEmpty();
+    assertThat(worker.claimPartitionOf(work)).isEmpty();
     assertThat(settleOverdue()).containsExactly(NextState.FAILED);
 
     assertThat(store.state(work)).isEqualTo("failed");

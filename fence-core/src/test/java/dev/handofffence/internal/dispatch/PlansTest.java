@@ -66,8 +66,8 @@ class PlansTest {
               .toList();
 
       worker.renew(claims);
-      end(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
-      end(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
+      finish(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
+      finish(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
 
       assertThat(usedIndexes(store, worker.connection))
           .isEqualTo("dispatch_pk dispatch_ready_idx work_pk");
@@ -95,8 +95,8 @@ class PlansTest {
       long before = readByKey(store, worker);
 
       worker.renew(claims);
-      end(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
-      end(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
+      finish(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
+      finish(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
 
       assertThat(readByKey(store, worker) - before).isLessThan(OTHERS / 10);
     }
@@ -213,7 +213,7 @@ class PlansTest {
     }
 
     private int countFinish(List<Claim> claims, Exit exit) throws SQLException {
-      return count(worker.connection, () -> end(worker, claims, exit));
+      return count(worker.connection, () -> finish(worker, claims, exit));
     }
 
     private int count(Connection session, Step step) throws SQLException {
@@ -238,7 +238,8 @@ class PlansTest {
     }
   }
 
-  private static void end(SteppedWorker worker, List<Claim> claims, Exit exit) throws SQLException {
+  private static void finish(SteppedWorker worker, List<Claim> claims, Exit exit)
+      throws SQLException {
     assertThat(
             worker.finish(
                 claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList()))

@@ -148,7 +148,7 @@ class RetryTimeTest {
     UUID work = write(MINUTE);
     store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
 
-    assertThat(worker.takeBeside(work)).isEmpty();
+    assertThat(worker.claimPartitionOf(work)).isEmpty();
   }
 
   /** Another worker may be able to decode the job. */

@@ -34,7 +34,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   /** Claims the due jobs in the partition of the given job. */
-  List<ClaimedWork> takeBeside(UUID work) throws SQLException {
+  List<ClaimedWork> claimPartitionOf(UUID work) throws SQLException {
     return claim(Partitions.of(store.database, "work_id = '" + work + "'"), 100, 100);
   }
 
@@ -45,7 +45,7 @@ final class SteppedWorker implements AutoCloseable {
 
   /** Claims a job that is due. */
   Claim claim(UUID work) throws SQLException {
-    return takeBeside(work).stream()
+    return claimPartitionOf(work).stream()
         .map(ClaimedWork::claim)
         .filter(claim -> claim.workId().equals(work))
         .findFirst()
@@ -85,13 +85,13 @@ final class SteppedWorker implements AutoCloseable {
                 .toList());
   }
 
-  NextState endAlone(Claim claim, Exit exit) throws SQLException {
+  NextState finishOne(Claim claim, Exit exit) throws SQLException {
     return leases.finishOne(connection, outcome(claim, exit), TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */
-  Background<NextState> endAloneInBackground(Claim claim, Exit exit) {
-    return Background.start(() -> endAlone(claim, exit));
+  Background<NextState> finishInBackground(Claim claim, Exit exit) {
+    return Background.start(() -> finishOne(claim, exit));
   }
 
   /** Waits until another session blocks a statement of this worker. */
@@ -101,8 +101,8 @@ final class SteppedWorker implements AutoCloseable {
 
   static AttemptOutcome outcome(Claim claim, Exit exit) {
     return exit == Exit.SUCCEEDED
-        ? AttemptOutcome.succeeded(claim, new byte[] {'x'})
-        : AttemptOutcome.of(claim, exit, "code");
+        ? Outcomes.succeeded(claim, new byte[] {'x'})
+        : Outcomes.of(claim, exit, "code");
   }
 
   @Override

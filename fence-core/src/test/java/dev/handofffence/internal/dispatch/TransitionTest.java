@@ -96,7 +96,7 @@ class TransitionTest {
       names = {"EXPIRED", "LOST"},
       mode = EnumSource.Mode.EXCLUDE)
   void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
-    check(exit, TransitionTest::endAlone);
+    check(exit, TransitionTest::finishOne);
   }
 
   @FunctionalInterface
@@ -108,7 +108,7 @@ class TransitionTest {
     Map<Case, Claim> claims = new LinkedHashMap<>();
     try (SteppedWorker worker = new SteppedWorker(store)) {
       for (ProviderSafety safety : ProviderSafety.values()) {
-        Iterator<Claim> claimed = take(worker, safety, 16).iterator();
+        Iterator<Claim> claimed = claimBatch(worker, safety, 16).iterator();
         Case.all(exit, safety).forEach(given -> claims.put(given, claimed.next()));
       }
       claims.forEach((given, claim) -> store.change("dispatch", claim.workId(), given.facts()));
@@ -122,11 +122,11 @@ class TransitionTest {
                     .isEqualTo(line(given)));
   }
 
-  private static List<Claim> take(SteppedWorker worker, ProviderSafety safety, int jobs)
+  private static List<Claim> claimBatch(SteppedWorker worker, ProviderSafety safety, int jobs)
       throws SQLException {
     WorkContract<String, String> definition = Store.definition(safety);
     WorkRows.of(store.database, definition).in(Store.SCOPE).write(jobs - 1);
-    List<ClaimedWork> claimed = worker.takeBeside(store.write(definition));
+    List<ClaimedWork> claimed = worker.claimPartitionOf(store.write(definition));
     assertThat(claimed).hasSize(jobs);
     return claimed.stream().map(ClaimedWork::claim).toList();
   }
@@ -143,15 +143,15 @@ class TransitionTest {
         worker.finish(claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList());
     for (int i = 0; i < ends.size(); i++) {
       if (ends.get(i) == null) {
-        worker.endAlone(claims.get(i), exit);
+        worker.finishOne(claims.get(i), exit);
       }
     }
   }
 
-  private static void endAlone(SteppedWorker worker, Exit exit, List<Claim> claims)
+  private static void finishOne(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     for (Claim claim : claims) {
-      worker.endAlone(claim, exit);
+      worker.finishOne(claim, exit);
     }
   }
 

@@ -1,0 +1,17 @@
+package dev.handofffence.internal.dispatch;
+
+import org.jspecify.annotations.Nullable;
+
+/** Creates attempt outcomes for tests. */
+public final class Outcomes {
+
+  private Outcomes() {}
+
+  public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
+    return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result);
+  }
+
+  public static AttemptOutcome of(Claim claim, Exit exit, String code) {
+    return new AttemptOutcome(claim, exit, code, null);
+  }
+}
