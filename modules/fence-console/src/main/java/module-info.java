@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** Pages for people on call. */
+/** The web console for operators. */
 @NullMarked
 module dev.handofffence.console {
   requires transitive dev.handofffence;

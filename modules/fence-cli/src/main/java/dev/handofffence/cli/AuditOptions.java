@@ -4,7 +4,7 @@ import dev.handofffence.operator.AuditInfo;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Actor and reason of a decision, for the history. */
+/** The options that are recorded in a job's history. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class AuditOptions {
 
@@ -12,28 +12,27 @@ final class AuditOptions {
       names = "--reason",
       required = true,
       paramLabel = "TEXT",
-      description = "Why; kept in the history.")
+      description = "The reason, recorded for auditing.")
   String reason;
 
   @Option(
       names = "--actor",
       paramLabel = "NAME",
-      description = "Who decides; your name on this machine by default.")
+      description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;
 
   @Option(
       names = "--command-id",
       paramLabel = "ID",
-      description =
-          "Such as a ticket. The same decision, repeated, goes on and does nothing twice.")
+      description = "Makes the command idempotent: repeating it with the same ID resumes it.")
   private @Nullable String id;
 
   String actor() {
     return actor == null ? System.getProperty("user.name") : actor;
   }
 
-  AuditInfo decision() {
-    AuditInfo decision = AuditInfo.reason(reason).actor(actor());
-    return id == null ? decision : decision.commandId(id);
+  AuditInfo toAuditInfo() {
+    AuditInfo audit = AuditInfo.reason(reason).actor(actor());
+    return id == null ? audit : audit.commandId(id);
   }
 }

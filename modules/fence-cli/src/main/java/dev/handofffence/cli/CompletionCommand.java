@@ -6,13 +6,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Teaches the shell the commands. */
 @Command(
     name = "completion",
-    description = {
-      "Prints a script with which bash and zsh complete commands and options.",
-      "source <(fence completion)"
-    })
+    description = {"Prints a completion script for bash and zsh.", "source <(fence completion)"})
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class CompletionCommand implements Callable<Integer> {
 
@@ -22,6 +18,6 @@ final class CompletionCommand implements Callable<Integer> {
   public Integer call() {
     spec.commandLine().getOut().print(AutoComplete.bash("fence", spec.root().commandLine()));
     spec.commandLine().getOut().flush();
-    return Exit.DONE;
+    return Exit.OK;
   }
 }

@@ -8,7 +8,7 @@ import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
 import picocli.CommandLine.Option;
 
-/** Where the database is and who logs in: options and variables as those of psql. */
+/** Connection options and environment variables, compatible with psql. */
 final class ConnectionOptions {
 
   private static final Map<String, PGProperty> VARIABLES =
@@ -27,48 +27,47 @@ final class ConnectionOptions {
   @Option(
       names = {"-h", "--host"},
       paramLabel = "HOST",
-      description = "Server; PGHOST, or localhost.")
+      description = "Database host (default: PGHOST or localhost).")
   private @Nullable String host;
 
   @Option(
       names = {"-p", "--port"},
       paramLabel = "PORT",
-      description = "Its port; PGPORT, or 5432.")
+      description = "Database port (default: PGPORT or 5432).")
   private @Nullable Integer port;
 
   @Option(
       names = {"-U", "--username"},
       paramLabel = "ROLE",
-      description = "Who logs in; PGUSER, or your name on this machine.")
+      description = "Database role (default: PGUSER or the OS user).")
   private @Nullable String user;
 
   @Option(
       names = {"-d", "--dbname"},
       paramLabel = "NAME",
-      description = "The database; PGDATABASE, or the name of the role.")
+      description = "Database name (default: PGDATABASE or the role name).")
   private @Nullable String database;
 
   @Option(
       names = "--url",
       paramLabel = "URL",
-      description = "A JDBC URL, as the application has it, instead of all of these.")
+      description = "A JDBC URL to use instead of the host, port and database name.")
   private @Nullable String url;
 
   ConnectionOptions(Map<String, String> environment) {
     this.environment = environment;
   }
 
-  /** Returns connections of this login. */
   DataSource dataSource() {
     return source(Optional.empty());
   }
 
-  /** Returns connections that act as another role, of which the login must be a member. */
+  /** Returns connections that switch to {@code role}. The user must be a member of it. */
   DataSource actingAs(String role) {
     return source(Optional.of(role));
   }
 
-  /** Returns the same server and database for another login. */
+  /** Returns the JDBC URL without credentials or other parameters. */
   String jdbcUrl() {
     return url != null
         ? url.replaceFirst("\\?.*", "")
@@ -100,7 +99,7 @@ final class ConnectionOptions {
     }
     String password = environment.get("PGPASSWORD");
     if (password != null && source.getPassword() == null) {
-      source.setPassword(password); // without one the driver looks into ~/.pgpass
+      source.setPassword(password); // otherwise the driver reads ~/.pgpass
     }
     source.setApplicationName("fence");
     if (role.isPresent()) {
@@ -112,7 +111,7 @@ final class ConnectionOptions {
 
   private String host() {
     String wanted = or(host, "PGHOST", "localhost");
-    return wanted.startsWith("/") ? "localhost" : wanted; // Java has no sockets of files there
+    return wanted.startsWith("/") ? "localhost" : wanted; // no Unix socket support in pgJDBC
   }
 
   private int port() {

@@ -18,12 +18,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Serves the console to the person who has typed the command. */
 @Command(
     name = "console",
     description = {
-      "Serves the pages for people on call, to this machine alone. Ends with Ctrl-C.",
-      "The address that it prints is a secret: with it, other users of the machine could decide too."
+      "Serves the web console on localhost until you press Ctrl-C.",
+      "Keep the printed URL secret: any local user who has it can use the console."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ConsoleCommand extends StoreCommand {
@@ -34,54 +33,54 @@ final class ConsoleCommand extends StoreCommand {
       names = "--listen",
       paramLabel = "PORT",
       defaultValue = "7077",
-      description = "Port on this machine; ${DEFAULT-VALUE}. 0 takes any that is free.")
+      description = "Port to listen on (default: ${DEFAULT-VALUE}). Use 0 for any free port.")
   private int port;
 
-  @Option(names = "--read-only", description = "Only shows; nothing can be decided.")
+  @Option(names = "--read-only", description = "Disables all actions.")
   private boolean isReadOnly;
 
-  @Option(names = "--payloads", description = "Shows payloads, results and headers as well.")
+  @Option(names = "--payloads", description = "Shows payloads, results and headers.")
   private boolean hasPayloads;
 
   @Option(
       names = "--actor",
       paramLabel = "NAME",
-      description = "Who decides; your name on this machine by default.")
+      description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     String path = "/" + Passwords.next();
     HikariConfig pool = new HikariConfig();
-    pool.setDataSource(login.dataSource());
+    pool.setDataSource(database.dataSource());
     pool.setMaximumPoolSize(CONNECTIONS);
     try (HikariDataSource connections = new HikariDataSource(pool);
         ConsoleServer server = serve(connections, path)) {
       out().println("http://localhost:" + server.address().getPort() + path + "/");
       new CountDownLatch(1).await();
     }
-    return Exit.DONE;
+    return Exit.OK;
   }
 
   private ConsoleServer serve(HikariDataSource connections, String path) throws IOException {
-    Set<Permission> rights = EnumSet.noneOf(Permission.class);
+    Set<Permission> permissions = EnumSet.noneOf(Permission.class);
     if (!isReadOnly) {
-      rights.add(Permission.OPERATE);
+      permissions.add(Permission.OPERATE);
     }
     if (hasPayloads) {
-      rights.add(Permission.READ_PAYLOADS);
+      permissions.add(Permission.READ_PAYLOADS);
     }
     ConsoleUser user =
-        new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, rights);
+        new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, permissions);
     return ConsoleServer.start(
         FenceConsole.of(connections),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
         path,
-        headers -> isForThisMachine(headers) ? Optional.of(user) : Optional.empty());
+        headers -> isLocalHost(headers) ? Optional.of(user) : Optional.empty());
   }
 
-  /** A page elsewhere whose name leads to this machine is another site, and is refused. */
-  static boolean isForThisMachine(Map<String, String> headers) {
+  /** Checks the Host header to prevent DNS rebinding. */
+  static boolean isLocalHost(Map<String, String> headers) {
     return headers.getOrDefault("host", "").matches("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?");
   }
 }

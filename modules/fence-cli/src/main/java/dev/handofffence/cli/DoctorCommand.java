@@ -7,12 +7,11 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Finds what is wrong. */
 @Command(
     name = "doctor",
     description = {
-      "Finds what is wrong with a store and around it, each with its fix.",
-      "Sees most with the login that owns the schema, or a superuser's."
+      "Checks the schema, roles and server settings, and suggests fixes.",
+      "Connect as the schema owner or a superuser to run all checks."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class DoctorCommand extends StoreCommand {
@@ -21,19 +20,19 @@ final class DoctorCommand extends StoreCommand {
       names = "--max-transaction-age",
       paramLabel = "TIME",
       defaultValue = "1m",
-      converter = Times.LengthConverter.class,
-      description = "Names transactions that are open for longer; ${DEFAULT-VALUE}.")
-  private Duration longestTransaction;
+      converter = Times.DurationConverter.class,
+      description = "Reports transactions older than this (default: ${DEFAULT-VALUE}).")
+  private Duration maxTransactionAge;
 
   @Override
   public Integer call() {
-    List<Finding> findings = WorkStore.of(login.dataSource()).diagnose(longestTransaction);
+    List<Finding> findings = WorkStore.of(database.dataSource()).diagnose(maxTransactionAge);
     if (asJson) {
       Rows rows = Rows.of("message", "fix");
       findings.forEach(finding -> rows.add(finding.message(), finding.fix()));
       rows.print(out(), true);
     } else if (findings.isEmpty()) {
-      out().println("Nothing is wrong.");
+      out().println("No problems found.");
     } else {
       findings.forEach(
           finding -> {
@@ -41,6 +40,6 @@ final class DoctorCommand extends StoreCommand {
             out().println("  " + finding.fix());
           });
     }
-    return findings.isEmpty() ? Exit.DONE : Exit.FOUND_SOMETHING;
+    return findings.isEmpty() ? Exit.OK : Exit.PROBLEMS_FOUND;
   }
 }

@@ -9,10 +9,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands about the epoch: the generation of processes that may use the store. */
 @Command(
     name = "epoch",
-    description = "Locks out every process that was started before, as needed after a restore.",
+    description = "Manages the epoch, which locks out old processes after a restore.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       EpochCommands.Show.class,
@@ -23,81 +22,74 @@ final class EpochCommands {
 
   private EpochCommands() {}
 
-  /** Which epoch is active. */
-  @Command(name = "show", description = "Says which epoch is active.")
+  @Command(name = "show", description = "Shows the active epoch.")
   static final class Show extends StoreCommand {
 
     @Override
     public Integer call() {
       Rows.of("epoch")
-          .add(WorkStore.of(login.dataSource()).epoch().map(UUID::toString).orElse("none"))
+          .add(WorkStore.of(database.dataSource()).epoch().map(UUID::toString).orElse("none"))
           .printOne(out(), asJson);
-      return Exit.DONE;
+      return Exit.OK;
     }
   }
 
-  /** Begins another one. */
   @Command(
       name = "rotate",
       description = {
-        "Locks out every process that was started before: restart them afterwards.",
-        "Work that was accepted before waits for fence epoch release."
+        "Starts a new epoch. Running processes are locked out until they restart.",
+        "Unfinished jobs are suspended until you run fence epoch release."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Rotate extends StoreCommand {
 
-    @Mixin private AuditOptions why;
+    @Mixin private AuditOptions audit;
 
     @Override
     public Integer call() throws SQLException {
-      UUID epoch = WorkStore.of(Owner.of(login)).rotateEpoch(why.actor(), why.reason);
+      UUID epoch = WorkStore.of(Owner.of(database)).rotateEpoch(audit.actor(), audit.reason);
       Rows.of("epoch").add(epoch).printOne(out(), asJson);
-      err()
-          .println(
-              "Every process that was started before is locked out. Restart the workers, then let"
-                  + " the Work go on with fence epoch release.");
-      return Exit.DONE;
+      err().println("Epoch rotated. Restart all processes, then run fence epoch release.");
+      return Exit.OK;
     }
   }
 
-  /** Lets Work of older epochs go on. */
   @Command(
       name = "release",
-      description = "Lets Work go on that was accepted before the last change of the epoch.")
+      description = "Releases the jobs that were suspended by an epoch rotation.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Release extends StoreCommand {
 
     @ArgGroup(multiplicity = "1")
-    private Past past;
+    private RestoreChoice choice;
 
-    @Mixin private AuditOptions why;
+    @Mixin private AuditOptions audit;
 
-    @Option(names = "--dry-run", description = "Only says what would be done.")
+    @Option(names = "--dry-run", description = "Reports the result without changing anything.")
     private boolean isDryRun;
 
-    /** One of two. */
-    static final class Past {
+    static final class RestoreChoice {
       @Option(
           names = "--restored",
           description = {
-            "The database was restored from a backup, or may have lost commits:",
-            "what may be repeated runs, all other Work waits for evidence."
+            "The database was restored from a backup or may have lost commits.",
+            "Only jobs that are safe to repeat run. The others must be resolved."
           })
       private boolean isRestored;
 
-      @SuppressWarnings("UnusedVariable") // it is the one of two that says no
-      @Option(names = "--not-restored", description = "Nothing was lost: everything goes on.")
+      @SuppressWarnings("UnusedVariable") // required by the exclusive group
+      @Option(names = "--not-restored", description = "No commits were lost. All jobs continue.")
       private boolean isNotRestored;
     }
 
     @Override
     public Integer call() {
       var operator = isDryRun ? operator().dryRun() : operator();
-      return Output.decided(
+      return Output.printResult(
           this,
-          past.isRestored
-              ? operator.releaseAfterRestore(WorkFilter.all(), why.decision())
-              : operator.releaseAfterRotation(WorkFilter.all(), why.decision()),
+          choice.isRestored
+              ? operator.releaseAfterRestore(WorkFilter.all(), audit.toAuditInfo())
+              : operator.releaseAfterRotation(WorkFilter.all(), audit.toAuditInfo()),
           isDryRun);
     }
   }

@@ -14,11 +14,10 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The command {@code fence}. */
+/** The entry point of the {@code fence} CLI. */
 @Command(
     name = "fence",
-    description =
-        "Sets up a store of Handoff Fence, finds what is wrong with it, and decides about Work.",
+    description = "Sets up and diagnoses a Handoff Fence store, and manages its jobs.",
     synopsisSubcommandLabel = "COMMAND",
     versionProvider = Fence.Version.class,
     subcommands = {
@@ -35,18 +34,18 @@ import picocli.CommandLine.ScopeType;
       ConsoleCommand.class,
       CompletionCommand.class
     },
-    exitCodeListHeading = "%nReturns:%n",
+    exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:done",
-      "1:failed; the message says why",
-      "2:wrong options",
-      "3:the database cannot be reached, or its schema or epoch not used",
-      "4:something was found or refused",
-      "5:nothing matches"
+      "0:success",
+      "1:the command failed",
+      "2:invalid usage",
+      "3:the database is unreachable, or its schema or epoch is incompatible",
+      "4:problems were found, or some jobs were refused",
+      "5:no match"
     },
     footer = {
       "",
-      "Connects as psql does: PGHOST, PGPORT, PGUSER, PGPASSWORD, PGDATABASE, ~/.pgpass."
+      "Uses the same settings as psql: PGHOST, PGPORT, PGUSER, PGPASSWORD, PGDATABASE, ~/.pgpass."
     })
 public final class Fence {
 
@@ -64,17 +63,21 @@ public final class Fence {
       names = "--help",
       usageHelp = true,
       scope = ScopeType.INHERIT,
-      description = "Says what a command does, and its options.")
+      description = "Shows help for a command.")
   @SuppressWarnings("UnusedVariable") // picocli reads it
   private boolean isHelpWanted;
 
-  @Option(names = "--version", versionHelp = true, description = "Says the version.")
+  @Option(names = "--version", versionHelp = true, description = "Shows the version.")
   @SuppressWarnings("UnusedVariable") // picocli reads it
   private boolean isVersionWanted;
 
   private Fence() {}
 
-  /** Runs a command and ends the process. */
+  /**
+   * Runs a command and exits with its exit code.
+   *
+   * @param arguments the command and its options
+   */
   public static void main(String[] arguments) {
     System.setProperty("org.jooq.no-logo", "true");
     System.setProperty("org.jooq.no-tips", "true");
@@ -83,7 +86,7 @@ public final class Fence {
     System.exit(run(System.getenv(), out, err, arguments));
   }
 
-  /** Runs a command and returns what the shell is told. */
+  /** Runs a command and returns its exit code. */
   static int run(
       Map<String, String> environment, PrintWriter out, PrintWriter err, String... arguments) {
     return commandLine(environment)
@@ -119,12 +122,11 @@ public final class Fence {
     return Exit.FAILED;
   }
 
-  /** Tells the version of the jar. */
   static final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {
       String version = Fence.class.getPackage().getImplementationVersion();
-      return new String[] {version == null ? "not packed" : version};
+      return new String[] {version == null ? "development build" : version};
     }
   }
 }

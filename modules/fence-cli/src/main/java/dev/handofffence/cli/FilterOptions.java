@@ -9,38 +9,40 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Selects Work: one, or all that match. */
+/** The options that select jobs. */
 final class FilterOptions {
 
   @Parameters(
       arity = "0..1",
       paramLabel = "KEY",
-      description = "The idempotency key that it was accepted with, such as order-4711, or its id.")
+      description = "An idempotency key, such as order-4711, or a job ID.")
   private @Nullable String key;
 
-  @Option(names = "--scope", paramLabel = "NAME", description = "Of this scope.")
+  @Option(names = "--scope", paramLabel = "NAME", description = "Filters by scope.")
   private @Nullable String scope;
 
-  @Option(names = "--state", paramLabel = "STATE", description = "One of ${COMPLETION-CANDIDATES}.")
+  @Option(
+      names = "--state",
+      paramLabel = "STATE",
+      description = "Filters by state: ${COMPLETION-CANDIDATES}.")
   private @Nullable WorkState state;
 
-  @Option(names = "--contract", paramLabel = "NAME", description = "Of this contract.")
+  @Option(names = "--contract", paramLabel = "NAME", description = "Filters by contract name.")
   private @Nullable String contract;
 
   @Option(
       names = "--code",
       paramLabel = "CODE",
-      description = "With this code, such as provider_503, or reason, such as manual_resolution.")
+      description = "Filters by outcome code (provider_503) or suspend reason (manual_resolution).")
   private @Nullable String code;
 
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      converter = Times.MomentConverter.class,
-      description = "Changed since then: 1h, 2d, or 2026-12-17T08:00:00Z.")
+      converter = Times.InstantConverter.class,
+      description = "Filters by last change, such as 1h, 2d, or 2026-12-17T08:00:00Z.")
   private @Nullable Instant since;
 
-  /** Whether there is any condition. */
   boolean isGiven() {
     return key != null || isFiltered();
   }
@@ -49,23 +51,22 @@ final class FilterOptions {
     return scope != null || state != null || contract != null || code != null || since != null;
   }
 
-  /** Says that nothing matches, and what is often the reason. */
-  String nothing() {
+  String noMatchMessage() {
     return key == null
-        ? "Nothing matches."
-        : "No Work has the key or id "
+        ? "No jobs match."
+        : "No job has the key or ID "
             + key
-            + (isFiltered()
-                ? " and matches the rest."
-                : ". Give the whole key, as it was accepted.");
+            + (isFiltered() ? " and matches the other filters." : ". Keys must match exactly.");
   }
 
-  /** Whether a key was given that Work of more than one scope has. */
-  boolean isKeyOfSeveral(WorkOperator operator, WorkFilter filter) {
-    return key != null && scope == null && operator.list(filter, 2).size() > 1;
+  /** Whether the key matches several jobs, in different scopes or contracts. */
+  boolean matchesSeveralJobs(WorkOperator operator, WorkFilter filter) {
+    return key != null && operator.list(filter, 2).size() > 1;
   }
 
-  /** Returns the filter. A key may look like an id: it is one when there is such a Work. */
+  /**
+   * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
+   */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
     filter = scope == null ? filter : filter.withScope(scope);

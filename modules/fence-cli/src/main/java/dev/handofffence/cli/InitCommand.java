@@ -10,46 +10,45 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Sets a store up. */
 @Command(
     name = "init",
     description = {
-      "Sets a store up in an existing database: logins, schema, grants and the first epoch.",
-      "Prints the properties of the application. Repeating it changes no password.",
-      "Needs a login that may create roles and may create schemas in the database."
+      "Creates the roles, schema, grants and first epoch in an existing database.",
+      "Prints the application properties. Existing roles keep their passwords.",
+      "Requires CREATEROLE and the CREATE privilege on the database."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class InitCommand extends StoreCommand {
 
   @Option(
       names = "--single-role",
-      description = "Creates no logins: the present one does everything. Enough to begin with.")
-  private boolean hasOneLogin;
+      description = "Uses the current role for everything instead of creating restricted roles.")
+  private boolean singleRole;
 
   @Option(
       names = "--application",
       paramLabel = "ROLE",
-      description = "The login that the application has already; otherwise one is created.")
+      description = "An existing role to use as the runtime role.")
   private @Nullable String application;
 
   @Option(
       names = "--prefix",
       paramLabel = "NAME",
       defaultValue = "durable",
-      description = "Begins the names of the logins; ${DEFAULT-VALUE}.")
+      description = "The prefix of the role names (default: ${DEFAULT-VALUE}).")
   private String prefix;
 
   private final Map<String, String> properties = new LinkedHashMap<>();
 
   @Override
   public Integer call() throws SQLException {
-    properties.put("spring.datasource.url", login.jdbcUrl());
-    try (Connection connection = login.dataSource().getConnection()) {
+    properties.put("spring.datasource.url", database.jdbcUrl());
+    try (Connection connection = database.dataSource().getConnection()) {
       RolesSql roles = new RolesSql(connection);
-      if (hasOneLogin) {
-        deployWithOneLogin(roles);
+      if (singleRole) {
+        deployWithSingleRole(roles);
       } else {
-        deployWithLogins(roles);
+        deployWithRestrictedRoles(roles);
       }
     }
     if (asJson) {
@@ -59,33 +58,33 @@ final class InitCommand extends StoreCommand {
     } else {
       properties.forEach((name, value) -> out().println(name + "=" + value));
     }
-    return Exit.DONE;
+    return Exit.OK;
   }
 
-  private void deployWithOneLogin(RolesSql roles) throws SQLException {
+  private void deployWithSingleRole(RolesSql roles) throws SQLException {
     WorkStore.of(
-            RolesSql.schemaOwner(login.dataSource())
-                .map(login::actingAs)
-                .orElseGet(login::dataSource))
+            RolesSql.schemaOwner(database.dataSource())
+                .map(database::actingAs)
+                .orElseGet(database::dataSource))
         .deploy();
-    roles.boundSessions(roles.currentUser());
-    properties.put("spring.datasource.username", login.user());
+    roles.setSessionDefaults(roles.currentUser());
+    properties.put("spring.datasource.username", database.user());
   }
 
-  private void deployWithLogins(RolesSql roles) throws SQLException {
+  private void deployWithRestrictedRoles(RolesSql roles) throws SQLException {
     String runtime = application == null ? prefix + "_runtime" : application;
     refuseToReplaceRoles(roles);
     String owner = prepareOwner(roles, runtime);
     create(roles, runtime, "spring.datasource");
-    roles.boundSessions(runtime);
-    DatabaseRoles logins =
+    roles.setSessionDefaults(runtime);
+    DatabaseRoles databaseRoles =
         DatabaseRoles.of(
                 runtime,
                 create(roles, prefix + "_dispatcher", "fence.dispatcher"),
                 create(roles, prefix + "_operator", "fence.operator"))
             .retention(create(roles, prefix + "_retention", "fence.retention"))
             .viewer(create(roles, prefix + "_viewer", "fence.viewer"));
-    WorkStore.of(login.actingAs(owner)).roles(logins).deploy();
+    WorkStore.of(database.actingAs(owner)).roles(databaseRoles).deploy();
   }
 
   /** Granting to new roles would revoke the privileges of those that are in use. */
@@ -101,7 +100,7 @@ final class InitCommand extends StoreCommand {
   /** An existing schema keeps its owner, such as the role that ran Flyway. */
   private String prepareOwner(RolesSql roles, String runtime) throws SQLException {
     String defaultOwner = prefix + "_owner";
-    String owner = RolesSql.schemaOwner(login.dataSource()).orElse(defaultOwner);
+    String owner = RolesSql.schemaOwner(database.dataSource()).orElse(defaultOwner);
     if (owner.equals(runtime)) {
       throw usageError(
           "The role "
@@ -111,7 +110,7 @@ final class InitCommand extends StoreCommand {
     }
     if (owner.equals(defaultOwner)) {
       roles.createOwner(owner);
-    } else if (!RolesSql.mayActAs(login.dataSource(), owner)) {
+    } else if (!RolesSql.mayActAs(database.dataSource(), owner)) {
       throw usageError(
           "The role " + owner + " owns the schema. Connect as that role or as a member of it.");
     }

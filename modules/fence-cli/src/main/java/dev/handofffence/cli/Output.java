@@ -8,48 +8,44 @@ import dev.handofffence.operator.WorkView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers that several commands give. */
+/** Output formats shared by several commands. */
 final class Output {
 
   private Output() {}
 
-  static int decided(StoreCommand command, CommandResult decided, boolean isDryRun) {
+  static int printResult(StoreCommand command, CommandResult result, boolean isDryRun) {
     Rows refused = Rows.of("count", "code", "problem", "fix");
-    decided
+    result
         .refused()
         .forEach(
             (problem, count) ->
                 refused.add(count, problem.code(), problem.message(), problem.fix()));
     if (command.asJson) {
       Rows.of("changed", "dryRun", "refused")
-          .add(decided.changed(), isDryRun, refused)
+          .add(result.changed(), isDryRun, refused)
           .printOne(command.out(), true);
     } else {
-      command.out().printf("%,d %s%n", decided.changed(), isDryRun ? "would change" : "changed");
-      decided
+      command.out().printf("%,d %s%n", result.changed(), isDryRun ? "would change" : "changed");
+      result
           .refused()
           .forEach(
               (problem, count) ->
                   command
                       .out()
                       .printf(
-                          "%,d left as %s: %s %s %s%n",
-                          count,
-                          count == 1 ? "it is" : "they are",
-                          problem.code(),
-                          problem.message(),
-                          problem.fix()));
+                          "%,d refused: %s %s %s%n",
+                          count, problem.code(), problem.message(), problem.fix()));
     }
     if (!refused.isEmpty()) {
-      return Exit.FOUND_SOMETHING;
+      return Exit.PROBLEMS_FOUND;
     }
-    return decided.changed() == 0 ? Exit.NOTHING_MATCHES : Exit.DONE;
+    return result.changed() == 0 ? Exit.NO_MATCH : Exit.OK;
   }
 
-  static Rows works(List<WorkView> works) {
+  static Rows jobs(List<WorkView> jobs) {
     Rows rows =
         Rows.of("key", "scope", "contract", "state", "code", "attempt", "changed", "due", "id");
-    for (WorkView work : works) {
+    for (WorkView work : jobs) {
       rows.add(
           work.key(),
           work.scope(),
@@ -64,7 +60,7 @@ final class Output {
     return rows;
   }
 
-  /** Returns why it waits or has ended. */
+  /** Returns the suspend reason or the outcome code. */
   static String reason(WorkView work) {
     return work.suspendReason()
         .map(reason -> reason.name().toLowerCase(java.util.Locale.ROOT))
@@ -73,14 +69,14 @@ final class Output {
   }
 
   /**
-   * Returns what a person may do now; null when it goes on by itself or has ended well. Names the
-   * id, since other scopes may have a Work with the same key.
+   * Suggests the next command, or returns null if none is needed. Uses the job ID, because keys are
+   * not unique across scopes and contracts.
    */
   static @Nullable String next(WorkView work) {
     String retry = command("retry", work, "");
     return switch (work.state()) {
       case READY, LEASED, SUCCEEDED, CANCELED -> null;
-      case FAILED -> "when the cause is gone: " + retry;
+      case FAILED -> "fix the cause, then run: " + retry;
       case SUSPENDED -> work.suspendReason().map(reason -> next(reason, work)).orElse(retry);
     };
   }
@@ -88,11 +84,11 @@ final class Output {
   private static String next(SuspendReason reason, WorkView work) {
     return switch (reason) {
       case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION ->
-          "look at the provider whether it happened, then say --applied or --not-applied: "
+          "check the provider, then resolve with --applied or --not-applied: "
               + command("resolve", work, " --applied");
       case CONTRACT_UNAVAILABLE ->
-          "deploy a version that can read the payload, then " + command("retry", work, "");
-      case SCOPE_DISABLED -> "its scope is disabled: " + command("cancel", work, "");
+          "deploy a version that can decode the payload, then run: " + command("retry", work, "");
+      case SCOPE_DISABLED -> "the scope is disabled: " + command("cancel", work, "");
       case EPOCH_CHANGED -> "fence epoch release --restored --reason \"...\"";
     };
   }

@@ -4,18 +4,18 @@ import java.sql.SQLException;
 import java.util.Optional;
 import javax.sql.DataSource;
 
-/** Acts as the role that owns the schema, which often cannot log in. */
+/** Connects as the schema owner, which is usually a NOLOGIN role. */
 final class Owner {
 
   private Owner() {}
 
-  static DataSource of(ConnectionOptions login) throws SQLException {
-    Optional<String> owner = RolesSql.schemaOwner(login.dataSource());
-    if (owner.isPresent() && !RolesSql.mayActAs(login.dataSource(), owner.get())) {
+  static DataSource of(ConnectionOptions database) throws SQLException {
+    Optional<String> owner = RolesSql.schemaOwner(database.dataSource());
+    if (owner.isPresent() && !RolesSql.mayActAs(database.dataSource(), owner.get())) {
       throw new IllegalStateException(
-          "Only the owner of the schema may do that. Log in as %s, as one of its members, or as a superuser."
+          "This command requires the schema owner. Log in as %s, a member of it, or a superuser."
               .formatted(owner.get()));
     }
-    return owner.map(login::actingAs).orElseGet(login::dataSource);
+    return owner.map(database::actingAs).orElseGet(database::dataSource);
   }
 }

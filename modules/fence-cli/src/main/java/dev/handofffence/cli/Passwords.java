@@ -3,7 +3,7 @@ package dev.handofffence.cli;
 import java.security.SecureRandom;
 import java.util.Base64;
 
-/** Secrets that no one can guess, in letters that need no escape anywhere. */
+/** Generates random, URL-safe secrets. */
 final class Passwords {
 
   private static final SecureRandom RANDOM = new SecureRandom();

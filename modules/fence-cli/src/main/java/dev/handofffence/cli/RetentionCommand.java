@@ -7,12 +7,11 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Removes what ended long ago. */
 @Command(
     name = "retention",
     description = {
-      "Removes Work that ended long ago, and later the memory of its keys.",
-      "Run it daily. It can be stopped at any time."
+      "Purges finished jobs and expired idempotency keys.",
+      "Run it daily. It is safe to interrupt."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class RetentionCommand extends StoreCommand {
@@ -23,38 +22,39 @@ final class RetentionCommand extends StoreCommand {
       names = "--work-ttl",
       required = true,
       paramLabel = "TIME",
-      converter = Times.LengthConverter.class,
-      description = "How long ended Work keeps its payload, result and history, such as 30d.")
+      converter = Times.DurationConverter.class,
+      description =
+          "How long to keep the payload, result and history of finished jobs, such as 30d.")
   private Duration work;
 
   @Option(
       names = "--key-ttl",
       defaultValue = "400d",
       paramLabel = "TIME",
-      converter = Times.LengthConverter.class,
+      converter = Times.DurationConverter.class,
       description = {
-        "How long a repeated request is known as one; ${DEFAULT-VALUE}.",
-        "Afterwards it is a new job with a new effect."
+        "How long to keep idempotency keys (default: ${DEFAULT-VALUE}).",
+        "Enqueueing an expired key creates a new job and repeats the effect."
       })
   private Duration keys;
 
   @Override
   public Integer call() {
-    WorkStore retention = WorkStore.of(login.dataSource());
+    WorkStore retention = WorkStore.of(database.dataSource());
     RetentionPolicy policy = RetentionPolicy.of(work, keys);
-    long works = 0;
+    long jobs = 0;
     long identities = 0;
     boolean complete = false;
     while (!complete) {
       RetentionResult pass = retention.purge(policy, PROGRESS_INTERVAL);
-      works += pass.removedWork();
+      jobs += pass.removedWork();
       identities += pass.removedKeys();
       complete = pass.complete();
       if (!complete) {
-        err().printf("%,d removed so far%n", works);
+        err().printf("%,d removed so far%n", jobs);
       }
     }
-    Rows.of("removedWork", "removedKeys").add(works, identities).printOne(out(), asJson);
-    return Exit.DONE;
+    Rows.of("removedWork", "removedKeys").add(jobs, identities).printOne(out(), asJson);
+    return Exit.OK;
   }
 }

@@ -15,10 +15,10 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.postgresql.PGConnection;
 
-/** Creates the logins of a store and says what their sessions begin with. */
+/** Creates the database roles of a store and sets their session defaults. */
 final class RolesSql {
 
-  /** As the doctor wants them. */
+  /** The session defaults that {@code fence doctor} expects. */
   private static final Map<String, String> SETTINGS =
       Map.of(
           "lock_timeout", "2s",
@@ -34,9 +34,9 @@ final class RolesSql {
     this.db = DSL.using(connection, SQLDialect.POSTGRES);
   }
 
-  /** Returns the role that owns the schema; empty when there is none yet. */
-  static Optional<String> schemaOwner(DataSource login) throws SQLException {
-    try (Connection connection = login.getConnection()) {
+  /** Returns the schema owner, or empty if the schema does not exist. */
+  static Optional<String> schemaOwner(DataSource database) throws SQLException {
+    try (Connection connection = database.getConnection()) {
       return DSL.using(connection, SQLDialect.POSTGRES)
           .select(field("pg_get_userbyid(nspowner)", String.class))
           .from(table("pg_catalog.pg_namespace"))
@@ -45,8 +45,8 @@ final class RolesSql {
     }
   }
 
-  static boolean mayActAs(DataSource login, String role) throws SQLException {
-    try (Connection connection = login.getConnection()) {
+  static boolean mayActAs(DataSource database, String role) throws SQLException {
+    try (Connection connection = database.getConnection()) {
       return DSL.using(connection, SQLDialect.POSTGRES)
           .select(field("pg_has_role({0}, 'MEMBER')", Boolean.class, inline(role)))
           .fetchSingle()
@@ -54,11 +54,9 @@ final class RolesSql {
     }
   }
 
-  /**
-   * Whether the services have logins of their own: then others than the owner may use the schema.
-   */
-  static boolean hasRestrictedLogins(DataSource login) throws SQLException {
-    try (Connection connection = login.getConnection()) {
+  /** Whether any role other than the owner has privileges on the schema. */
+  static boolean hasRestrictedRoles(DataSource database) throws SQLException {
+    try (Connection connection = database.getConnection()) {
       return DSL.using(connection, SQLDialect.POSTGRES)
           .fetchExists(
               DSL.selectOne()
@@ -68,7 +66,7 @@ final class RolesSql {
     }
   }
 
-  /** Whether another role is the operator: the only service that may take exclusive locks. */
+  /** Whether another role is the operator, identified by its grant on lock_exclusively. */
   boolean hasOtherOperatorThan(String role) {
     return db.fetchExists(
         DSL.selectOne()
@@ -85,9 +83,7 @@ final class RolesSql {
             .where(field("rolname", String.class).eq(role)));
   }
 
-  /**
-   * Creates a role that cannot log in, and lets this session act as it and own a schema with it.
-   */
+  /** Creates the NOLOGIN owner role and makes the current user a member. */
   void createOwner(String role) {
     if (!exists(role)) {
       db.execute("create role {0} nologin", name(role));
@@ -98,7 +94,7 @@ final class RolesSql {
     db.execute("grant create on database {0} to {1}", name(database()), name(role));
   }
 
-  /** Creates a login. The server and its log see a digest of the password. */
+  /** Creates a login role. Only a hash of the password is sent to the server. */
   void createLogin(String role, String password) throws SQLException {
     db.execute("create role {0} login", name(role));
     connection
@@ -106,8 +102,7 @@ final class RolesSql {
         .alterUserPassword(role, password.toCharArray(), "scram-sha-256");
   }
 
-  /** Bounds the locks of a role's sessions in this database. */
-  void boundSessions(String role) {
+  void setSessionDefaults(String role) {
     SETTINGS.forEach(
         (setting, value) ->
             db.execute(

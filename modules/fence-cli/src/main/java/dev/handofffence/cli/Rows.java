@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Answer of a command: a table for people, or JSON with the same names. */
+/** Command output, printed as a table or as JSON with the same field names. */
 final class Rows {
 
   private static final ObjectMapper JSON =
@@ -30,7 +30,7 @@ final class Rows {
     return new Rows(List.of(columns));
   }
 
-  /** Adds a row; what is empty or null is left out. */
+  /** Adds a row. Null values and empty optionals are omitted. */
   Rows add(@Nullable Object... values) {
     Map<String, Object> row = new LinkedHashMap<>();
     for (int i = 0; i < values.length; i++) {
@@ -55,7 +55,7 @@ final class Rows {
     }
   }
 
-  /** Prints the only row: one line for each of its values. */
+  /** Prints a single row, one field per line. */
   void printOne(PrintWriter out, boolean asJson) {
     Map<String, Object> row = rows.get(0);
     if (asJson) {

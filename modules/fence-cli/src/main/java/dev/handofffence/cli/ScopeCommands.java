@@ -5,17 +5,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Commands about scopes. */
 @Command(
     name = "scopes",
-    description = "Lists scopes, or disables one.",
+    description = "Lists and disables scopes.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {ScopeCommands.ListScopes.class, ScopeCommands.Disable.class})
 final class ScopeCommands {
 
   private ScopeCommands() {}
 
-  /** All scopes. */
   @Command(name = "list", description = "Lists all scopes by name.")
   static final class ListScopes extends StoreCommand {
 
@@ -31,32 +29,30 @@ final class ScopeCommands {
             scope.changeReason());
       }
       rows.print(out(), asJson);
-      return Exit.DONE;
+      return Exit.OK;
     }
   }
 
-  /** Disables one for good. */
   @Command(
       name = "disable",
-      description =
-          "Disables a scope for good: nothing is accepted any more, and its Work is suspended.")
+      description = "Permanently disables a scope: suspends its jobs and rejects new ones.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Disable extends StoreCommand {
 
     @Parameters(paramLabel = "NAME")
     private String scope;
 
-    @Mixin private AuditOptions why;
+    @Mixin private AuditOptions audit;
 
     @Override
     public Integer call() {
-      long suspended = operator().disableScope(scope, why.decision());
+      long suspended = operator().disableScope(scope, audit.toAuditInfo());
       if (asJson) {
         Rows.of("suspended").add(suspended).printOne(out(), true);
       } else {
         out().printf("%s is disabled; %,d suspended%n", scope, suspended);
       }
-      return Exit.DONE;
+      return Exit.OK;
     }
   }
 }

@@ -3,10 +3,9 @@ package dev.handofffence.cli;
 import dev.handofffence.operator.WorkCount;
 import picocli.CommandLine.Command;
 
-/** Counts Work. */
 @Command(
     name = "stats",
-    description = "Counts Work that has not succeeded, by contract, state and code.")
+    description = "Counts jobs that have not succeeded, by contract, state and code.")
 final class StatsCommand extends StoreCommand {
 
   @Override
@@ -17,8 +16,8 @@ final class StatsCommand extends StoreCommand {
     }
     rows.print(out(), asJson);
     if (rows.isEmpty()) {
-      err().println("No Work waits, has failed or was cancelled.");
+      err().println("No unfinished, failed or canceled jobs.");
     }
-    return Exit.DONE;
+    return Exit.OK;
   }
 }

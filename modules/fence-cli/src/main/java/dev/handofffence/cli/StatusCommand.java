@@ -7,31 +7,30 @@ import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** Tells in a few lines how a store is. */
-@Command(name = "status", description = "Says which store this is, and how it is.")
+@Command(name = "status", description = "Shows the store ID, the epoch, and worker and job counts.")
 final class StatusCommand extends StoreCommand {
 
-  private static final Duration LOST = Duration.ofSeconds(60);
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
 
   @Override
   public Integer call() throws SQLException {
-    WorkStore store = WorkStore.of(login.dataSource());
+    WorkStore store = WorkStore.of(database.dataSource());
     List<WorkerView> workers = operator().workers();
-    Rows.of("store", "epoch", "logins", "workers", "scopes", "waiting", "suspended", "failed")
+    Rows.of("store", "epoch", "roles", "workers", "scopes", "ready", "suspended", "failed")
         .add(
             store.storeId(),
             store.epoch(),
-            RolesSql.hasRestrictedLogins(login.dataSource()) ? "one for each service" : "one",
+            RolesSql.hasRestrictedRoles(database.dataSource()) ? "restricted" : "single",
             workers.stream()
                 .filter(worker -> worker.stoppedAt().isEmpty())
-                .filter(worker -> worker.sinceHeartbeat().compareTo(LOST) < 0)
+                .filter(worker -> worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) < 0)
                 .count(),
             operator().scopes().size(),
             count("READY"),
             count("SUSPENDED"),
             count("FAILED"))
         .printOne(out(), asJson);
-    return Exit.DONE;
+    return Exit.OK;
   }
 
   private long count(String state) {

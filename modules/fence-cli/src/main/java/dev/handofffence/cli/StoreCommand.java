@@ -9,13 +9,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Options that all commands share. */
+/** The base class of commands that connect to the database. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 abstract class StoreCommand implements Callable<Integer> {
 
-  @Mixin ConnectionOptions login;
+  @Mixin ConnectionOptions database;
 
-  @Option(names = "--json", description = "Answer in JSON.")
+  @Option(names = "--json", description = "Prints JSON.")
   boolean asJson;
 
   @Spec private CommandSpec spec;
@@ -24,21 +24,21 @@ abstract class StoreCommand implements Callable<Integer> {
     return spec.commandLine().getOut();
   }
 
-  /** For what is no part of the answer. */
+  /** Returns the stream for progress and error messages. */
   final PrintWriter err() {
     return spec.commandLine().getErr();
   }
 
   final WorkOperator operator() {
-    return WorkOperator.of(login.dataSource());
+    return WorkOperator.of(database.dataSource());
   }
 
-  /** Returns what the shell is told about a search; tells people when it has found nothing. */
-  final int found(boolean hasFound, FilterOptions which) {
+  /** Returns the exit code of a search, and prints a message if nothing matched. */
+  final int found(boolean hasFound, FilterOptions filters) {
     if (!hasFound) {
-      err().println(which.nothing());
+      err().println(filters.noMatchMessage());
     }
-    return hasFound ? Exit.DONE : Exit.NOTHING_MATCHES;
+    return hasFound ? Exit.OK : Exit.NO_MATCH;
   }
 
   final ParameterException usageError(String message) {

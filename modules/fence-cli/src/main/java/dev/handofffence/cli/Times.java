@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Times as people write and read them. */
+/** Parses and formats durations and timestamps. */
 final class Times {
 
-  private static final Pattern LENGTH = Pattern.compile("(\\d+)(s|m|h|d)");
+  private static final Pattern DURATION = Pattern.compile("(\\d+)(s|m|h|d)");
   private static final DateTimeFormatter LOCAL =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT)
           .withZone(ZoneId.systemDefault());
@@ -28,19 +28,19 @@ final class Times {
         : "%02d:%02d:%02d".formatted(time.toHours(), time.toMinutesPart(), time.toSecondsPart());
   }
 
-  /** Returns a value for a table: instants in this machine's time zone. */
+  /** Formats a table cell. Instants use the local time zone. */
   static String text(@Nullable Object value) {
-    return value instanceof Instant moment ? LOCAL.format(moment) : String.valueOf(value);
+    return value instanceof Instant instant ? LOCAL.format(instant) : String.valueOf(value);
   }
 
-  /** Reads {@code 90s}, {@code 15m}, {@code 24h} or {@code 30d}. */
-  static final class LengthConverter implements ITypeConverter<Duration> {
+  /** Parses durations such as {@code 90s}, {@code 15m}, {@code 24h} and {@code 30d}. */
+  static final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      Matcher length = LENGTH.matcher(text);
+      Matcher length = DURATION.matcher(text);
       if (!length.matches()) {
         throw new TypeConversionException(
-            "'" + text + "' is no length of time, such as 90s, 15m, 24h or 30d");
+            "'" + text + "' is not a duration such as 90s, 15m, 24h or 30d");
       }
       long amount = Long.parseLong(length.group(1));
       return switch (length.group(2)) {
@@ -52,12 +52,12 @@ final class Times {
     }
   }
 
-  /** Reads a length of time before now, or a moment such as {@code 2026-12-17T08:00:00Z}. */
-  static final class MomentConverter implements ITypeConverter<Instant> {
+  /** Parses an ISO-8601 instant, or a duration that is subtracted from the current time. */
+  static final class InstantConverter implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
-      if (LENGTH.matcher(text).matches()) {
-        return Instant.now().minus(new LengthConverter().convert(text));
+      if (DURATION.matcher(text).matches()) {
+        return Instant.now().minus(new DurationConverter().convert(text));
       }
       try {
         return Instant.parse(text);
@@ -65,7 +65,7 @@ final class Times {
         throw new TypeConversionException(
             "'"
                 + text
-                + "' is neither a length of time, such as 1h, nor a moment, such as 2026-12-17T08:00:00Z");
+                + "' is neither a duration such as 1h nor a timestamp such as 2026-12-17T08:00:00Z");
       }
     }
   }

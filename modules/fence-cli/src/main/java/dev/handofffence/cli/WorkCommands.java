@@ -14,13 +14,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Commands about Work. */
 @Command(
     name = "work",
-    description = "Lists Work and decides about it.",
+    description = "Lists, retries, resolves and cancels jobs.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
-      WorkCommands.ListWorks.class,
+      WorkCommands.ListJobs.class,
       WorkCommands.Show.class,
       WorkCommands.Retry.class,
       WorkCommands.Resolve.class,
@@ -30,54 +29,49 @@ final class WorkCommands {
 
   private WorkCommands() {}
 
-  /** One line for each Work. */
-  @Command(name = "list", description = "Lists Work, the last accepted first.")
+  @Command(name = "list", description = "Lists jobs, newest first.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class ListWorks extends StoreCommand {
+  static final class ListJobs extends StoreCommand {
 
-    @Mixin private FilterOptions which;
+    @Mixin private FilterOptions filters;
 
     @Option(
         names = "--limit",
         paramLabel = "N",
         defaultValue = "50",
-        description = "The most that are listed; ${DEFAULT-VALUE}.")
+        description = "The maximum number of jobs, up to 1000 (default: ${DEFAULT-VALUE}).")
     private int limit;
 
     @Override
     public Integer call() {
       WorkOperator operator = operator();
-      Rows works = Output.works(operator.list(which.filter(operator), limit));
-      works.print(out(), asJson);
-      return found(!works.isEmpty(), which);
+      Rows jobs = Output.jobs(operator.list(filters.filter(operator), limit));
+      jobs.print(out(), asJson);
+      return found(!jobs.isEmpty(), filters);
     }
   }
 
-  /** Everything about a Work. */
-  @Command(
-      name = "show",
-      aliases = "find",
-      description = "Says what happened to a Work: when, which attempt, who decided and why.")
+  @Command(name = "show", description = "Shows a job's state, history and suggested next command.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Show extends StoreCommand {
 
-    private static final int MOST = 10;
+    private static final int MAX_JOBS = 10;
 
-    @Mixin private FilterOptions which;
+    @Mixin private FilterOptions filters;
 
     @Override
     public Integer call() {
       WorkOperator operator = operator();
-      List<WorkView> works = operator.list(which.filter(operator), MOST);
-      for (WorkView work : works) {
+      List<WorkView> jobs = operator.list(filters.filter(operator), MAX_JOBS);
+      for (WorkView work : jobs) {
         show(operator.details(work));
       }
-      return found(!works.isEmpty(), which);
+      return found(!jobs.isEmpty(), filters);
     }
 
     private void show(WorkDetails details) {
       WorkView work = details.work();
-      Rows facts =
+      Rows fields =
           Rows.of(
               "key",
               "id",
@@ -87,7 +81,7 @@ final class WorkCommands {
               "state",
               "code",
               "attempt",
-              "accepted",
+              "enqueued",
               "due",
               "deadline",
               "cancelRequested",
@@ -95,7 +89,7 @@ final class WorkCommands {
               "next",
               "history");
       Rows history = Output.history(details);
-      facts.add(
+      fields.add(
           work.key(),
           work.workId(),
           work.scope(),
@@ -111,7 +105,7 @@ final class WorkCommands {
           work.revision(),
           Output.next(work),
           asJson ? history : null);
-      facts.printOne(out(), asJson);
+      fields.printOne(out(), asJson);
       if (!asJson) {
         out().println();
         history.print(out(), false);
@@ -120,41 +114,35 @@ final class WorkCommands {
     }
   }
 
-  /** Runs Work again. */
   @Command(
       name = "retry",
-      aliases = {"release", "run-now"},
       description = {
-        "Runs Work at once that waits, is suspended, has failed or was cancelled.",
-        "The provider gets the same key again."
+        "Makes ready, suspended, failed or canceled jobs due immediately.",
+        "The provider key does not change."
       })
-  static final class Retry extends DecisionCommand {
+  static final class Retry extends FilteredCommand {
 
     @Override
-    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
-      return operator.retry(filter, decision);
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.retry(filter, audit);
     }
   }
 
-  /** Cancels Work. */
   @Command(
       name = "cancel",
-      description = "Cancels Work; where an effect may have happened, as soon as that is known.")
-  static final class Cancel extends DecisionCommand {
+      description =
+          "Cancels jobs. A job that may have had an effect finishes once its outcome is known.")
+  static final class Cancel extends FilteredCommand {
 
     @Override
-    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
-      return operator.cancel(filter, decision);
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.cancel(filter, audit);
     }
   }
 
-  /** Settles effects that are in doubt. */
-  @Command(
-      name = "resolve",
-      description =
-          "Says what became of an effect whose outcome is unknown, as the provider shows it.")
+  @Command(name = "resolve", description = "Records whether an ambiguous effect happened.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Resolve extends DecisionCommand {
+  static final class Resolve extends FilteredCommand {
 
     @ArgGroup(multiplicity = "1")
     private Outcome outcome;
@@ -162,25 +150,28 @@ final class WorkCommands {
     @Option(
         names = "--result",
         paramLabel = "TEXT",
-        description = "What the provider answered: a text or JSON, as the contract stores results.")
+        description = "The provider's result, in the contract's result format (text or JSON).")
     private @Nullable String result;
 
-    /** One of two. */
     static final class Outcome {
-      @Option(names = "--applied", description = "It happened: the Work has succeeded.")
+      @Option(names = "--applied", description = "The effect happened. The job succeeds.")
       private boolean isApplied;
 
-      @SuppressWarnings("UnusedVariable") // it is the one of two that says no
+      @SuppressWarnings("UnusedVariable") // required by the exclusive group
       @Option(
           names = "--not-applied",
-          description = "It did not happen and cannot happen any more: the Work runs again.")
+          description =
+              "The effect did not happen and no call is in flight. The job can be retried.")
       private boolean isNotApplied;
     }
 
     @Override
-    CommandResult decide(WorkOperator operator, WorkFilter filter, AuditInfo decision) {
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      if (result != null && !outcome.isApplied) {
+        throw usageError("--result requires --applied.");
+      }
       return operator.resolve(
-          filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), decision);
+          filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), audit);
     }
   }
 }

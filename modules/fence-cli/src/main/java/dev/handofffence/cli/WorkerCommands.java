@@ -7,10 +7,9 @@ import java.util.UUID;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Commands about workers. */
 @Command(
     name = "workers",
-    description = "Lists workers, or lets one end its attempts and take no more Work.",
+    description = "Lists, drains and resumes workers.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       WorkerCommands.ListWorkers.class,
@@ -21,12 +20,11 @@ final class WorkerCommands {
 
   private WorkerCommands() {}
 
-  /** Those that reported last. */
-  @Command(name = "list", description = "Lists workers, the one that reported last first.")
+  @Command(name = "list", description = "Lists workers, most recent heartbeat first.")
   static final class ListWorkers extends StoreCommand {
 
-    /** Four heartbeats. */
-    private static final Duration LOST = Duration.ofSeconds(60);
+    /** Four default heartbeat intervals. */
+    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
 
     @Override
     public Integer call() {
@@ -41,24 +39,24 @@ final class WorkerCommands {
             worker.workerId());
       }
       rows.print(out(), asJson);
-      return Exit.DONE;
+      return Exit.OK;
     }
 
     private static String state(WorkerView worker) {
       if (worker.stoppedAt().isPresent()) {
         return "stopped";
-      } else if (worker.sinceHeartbeat().compareTo(LOST) > 0) {
+      } else if (worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) > 0) {
         return "lost";
       }
       return worker.drainRequestedAt().isPresent() ? "draining" : "running";
     }
   }
 
-  /** A request to one worker, named by its id or its name. */
+  /** The base class of commands that select workers by ID or name. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   abstract static class Request extends StoreCommand {
 
-    @Parameters(paramLabel = "WORKER", description = "Its id, or its name.")
+    @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
 
     abstract boolean send(UUID id);
@@ -73,18 +71,19 @@ final class WorkerCommands {
                       known.displayName().equals(worker)
                           || known.workerId().toString().equals(worker))
               .toList();
-      long told = running.stream().filter(known -> send(known.workerId())).count();
-      if (told == 0) {
-        err().println("No such worker runs; fence workers list knows them.");
-        return Exit.NOTHING_MATCHES;
+      long updated = running.stream().filter(known -> send(known.workerId())).count();
+      if (updated == 0) {
+        err().println("No running worker has this ID or name. See fence workers list.");
+        return Exit.NO_MATCH;
       }
-      out().println("It hears that with its next heartbeat, within seconds.");
-      return Exit.DONE;
+      out().println("The request takes effect at the worker's next heartbeat.");
+      return Exit.OK;
     }
   }
 
-  /** No more Work. */
-  @Command(name = "drain", description = "Lets a worker end its attempts and take no more Work.")
+  @Command(
+      name = "drain",
+      description = "Stops a worker from claiming jobs. Running attempts continue.")
   static final class Drain extends Request {
     @Override
     boolean send(UUID id) {
@@ -92,8 +91,7 @@ final class WorkerCommands {
     }
   }
 
-  /** Work again. */
-  @Command(name = "resume", description = "Lets a drained worker take Work again.")
+  @Command(name = "resume", description = "Lets a drained worker claim jobs again.")
   static final class Resume extends Request {
     @Override
     boolean send(UUID id) {

@@ -1,4 +1,4 @@
-/** The command {@code fence}. */
+/** The {@code fence} command-line interface. */
 @NullMarked
 package dev.handofffence.cli;
 

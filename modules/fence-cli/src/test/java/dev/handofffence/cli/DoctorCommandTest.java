@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A store that was just set up is sound, and each thing that goes wrong is named with its cure. */
+/** Verifies that {@code fence doctor} reports each misconfiguration with a working fix. */
 class DoctorCommandTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -28,7 +28,7 @@ class DoctorCommandTest {
 
   @BeforeAll
   static void init() {
-    assertThat(SHELL.init().exit()).isEqualTo(Exit.DONE);
+    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
   }
 
   @AfterAll
@@ -37,11 +37,11 @@ class DoctorCommandTest {
   }
 
   @Test
-  void freshStore_isSound() throws IOException {
+  void freshStore_hasNoFindings() throws IOException {
     assertThat(findings()).isEmpty();
   }
 
-  /** The cure is the SQL that the doctor gives; "migrate" is the command of that name. */
+  /** The last column selects the fix: the suggested SQL or {@code fence migrate}. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -59,24 +59,25 @@ class DoctorCommandTest {
           REVOKE SELECT ON durable.contract FROM %p_runtime                                | lacks what the runtime needs         | migrate
           GRANT DELETE ON durable.work TO %p_operator                                      | does not need: DELETE on work        | migrate
           """)
-  void fault_isNamedAndItsCureHelps(String fault, String named, String cure) throws IOException {
+  void misconfiguration_isReportedWithAWorkingFix(String fault, String named, String fix)
+      throws IOException {
     SHELL.sql(fault);
 
     List<JsonNode> findings = findings();
 
     assertThat(findings).hasSize(1);
     assertThat(findings.get(0).get("message").asText()).contains(named);
-    if (cure.equals("sql")) {
+    if (fix.equals("sql")) {
       SHELL.sql(findings.get(0).get("fix").asText().replaceFirst(";.*", ""));
     } else {
       assertThat(findings.get(0).get("fix").asText()).contains("fence migrate");
-      assertThat(SHELL.fence("migrate").exit()).isEqualTo(Exit.DONE);
+      assertThat(SHELL.fence("migrate").exit()).isEqualTo(Exit.OK);
     }
     assertThat(findings()).isEmpty();
   }
 
   @Test
-  void openTransaction_isNamedWithItsSession() throws IOException, SQLException {
+  void oldTransaction_isReportedWithItsSession() throws IOException, SQLException {
     try (Connection connection = SHELL.connect()) {
       connection.setAutoCommit(false);
       connection.createStatement().execute("SELECT 1");
@@ -92,7 +93,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void pooler_isNamedUntilTheDriverPreparesNothing() throws IOException {
+  void pooler_isReportedUnlessPreparedStatementsAreOff() throws IOException {
     Map<String, String> environment = SHELL.environment();
     String host = environment.getOrDefault("PGHOST", "");
     try (FakePooler pooler = new FakePooler(host, Integer.parseInt(environment.get("PGPORT")))) {
@@ -115,7 +116,7 @@ class DoctorCommandTest {
   }
 
   @Test
-  void protectionThatWasTakenAway_isNamed() throws IOException {
+  void unforcedRowLevelSecurity_isReported() throws IOException {
     SHELL.sql("ALTER TABLE durable.work NO FORCE ROW LEVEL SECURITY");
 
     assertThat(findings())
@@ -128,12 +129,12 @@ class DoctorCommandTest {
   }
 
   @Test
-  void workOfAnOlderEpoch_isNamedUntilItIsReleased() throws IOException {
+  void jobOfAnOldEpoch_isReportedUntilReleased() throws IOException {
     var contract =
         WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
         .enqueueAndCommit(contract.request("mail-1", "a note"));
-    assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit()).isEqualTo(Exit.DONE);
+    assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit()).isEqualTo(Exit.OK);
 
     assertThat(findings())
         .singleElement()
@@ -146,25 +147,25 @@ class DoctorCommandTest {
   }
 
   @Test
-  void databaseWithoutSchema_isToldHowToGetOne() {
+  void missingSchema_isReported() {
     try (Shell empty = new Shell()) {
-      Shell.Answer answer = empty.fence("doctor");
+      Shell.Result response = empty.fence("doctor");
 
-      assertThat(answer.exit()).isEqualTo(Exit.FOUND_SOMETHING);
-      assertThat(answer.out()).contains("The durable schema is missing");
+      assertThat(response.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+      assertThat(response.out()).contains("The durable schema is missing");
     }
   }
 
-  /** The servers of tests need not survive a crash. */
+  /** Ignores durability settings, which test servers turn off. */
   private static List<JsonNode> findings(String... more) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("doctor", "--json"));
     arguments.addAll(List.of(more));
     return findings(SHELL.fence(arguments.toArray(String[]::new)));
   }
 
-  private static List<JsonNode> findings(Shell.Answer answer) throws IOException {
+  private static List<JsonNode> findings(Shell.Result response) throws IOException {
     List<JsonNode> findings = new ArrayList<>();
-    JSON.readTree(answer.out())
+    JSON.readTree(response.out())
         .forEach(
             finding -> {
               if (!finding.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every command that a page shows exists with its options. */
+/** Parses every command in the documentation. */
 class DocumentedCommandsTest {
 
   private static final Path PAGES = Path.of("../../docs");
@@ -23,7 +23,7 @@ class DocumentedCommandsTest {
   private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
 
   @Test
-  void everyCommandOfThePages_isUnderstood() throws IOException {
+  void everyDocumentedCommand_parses() throws IOException {
     List<String> commands = commands();
 
     assertThat(commands).hasSizeGreaterThan(20);

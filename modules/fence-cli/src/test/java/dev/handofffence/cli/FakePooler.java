@@ -8,9 +8,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/**
- * Looks to its clients like a pooler: the process ids that they get are not those of the server.
- */
+/** Imitates a connection pooler by rewriting backend process IDs. */
 final class FakePooler implements AutoCloseable {
 
   private static final int BACKEND_KEY_DATA = 'K';
@@ -34,7 +32,7 @@ final class FakePooler implements AutoCloseable {
     void run() throws IOException;
   }
 
-  /** The end of a connection ends its threads. */
+  /** Starts a thread that exits when its connection closes. */
   private static void start(Relay relay) {
     Thread thread =
         new Thread(
@@ -58,11 +56,11 @@ final class FakePooler implements AutoCloseable {
             client.getInputStream().transferTo(server.getOutputStream());
             server.close();
           });
-      start(() -> answer(server, client));
+      start(() -> response(server, client));
     }
   }
 
-  private static void answer(Socket server, Socket client) throws IOException {
+  private static void response(Socket server, Socket client) throws IOException {
     DataInputStream in = new DataInputStream(server.getInputStream());
     DataOutputStream out = new DataOutputStream(client.getOutputStream());
     while (true) {
@@ -70,7 +68,7 @@ final class FakePooler implements AutoCloseable {
       int length = in.readInt();
       byte[] body = in.readNBytes(length - Integer.BYTES);
       if (type == BACKEND_KEY_DATA) {
-        body[0] = 1; // process ids are smaller
+        body[0] = 1; // outside the range of real process IDs
       }
       out.writeByte(type);
       out.writeInt(length);

@@ -25,14 +25,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What people on call type. */
+/** Runs the CLI against a real database. */
 class FenceTest {
 
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
   private static final Shell SHELL = new Shell();
 
-  /** Loses the answer of its provider, or is refused. */
+  /** Exits as ambiguous if the payload is "lost", and fails otherwise. */
   private record Charge() implements WorkExecutor<String, String> {
     @Override
     public WorkContract<String, String> contract() {
@@ -49,7 +49,7 @@ class FenceTest {
 
   @BeforeAll
   static void init() {
-    assertThat(SHELL.init().exit()).isEqualTo(Exit.DONE);
+    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
   }
 
   @AfterAll
@@ -64,13 +64,13 @@ class FenceTest {
   }
 
   @Test
-  void keyOfTwoScopes_isNotEnoughToDecide() {
+  void keyInTwoScopes_requiresAScope() {
     WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
     queue.scope("acme").enqueueAndCommit(CHARGE.request("order-9", "a note"));
     queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
     assertThat(SHELL.fence("work", "cancel", "order-9", "--reason", "a mistake").exit())
-        .isEqualTo(Exit.WRONG_USE);
+        .isEqualTo(Exit.USAGE);
     for (String scope : List.of("acme", "globex")) {
       assertThat(
               SHELL
@@ -81,7 +81,35 @@ class FenceTest {
   }
 
   @Test
-  void lostAnswer_isFoundByItsKeyAndSettledWithEvidence() {
+  void keyOfTwoContracts_requiresAContract() {
+    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database)).scope("acme");
+    List<String> contracts = List.of("invoice", "receipt");
+    for (String name : contracts) {
+      queue.enqueueAndCommit(
+          WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT)
+              .request("order-17", "a note"));
+    }
+    String cancel = "work cancel order-17 --scope acme --reason mistake";
+
+    assertThat(SHELL.fence(cancel.split(" ")).exit()).isEqualTo(Exit.USAGE);
+    for (String name : contracts) {
+      assertThat(SHELL.fence((cancel + " --contract " + name).split(" ")).out())
+          .startsWith("1 changed");
+    }
+  }
+
+  @Test
+  void resultWithNotApplied_isAUsageError() {
+    assertThat(
+            SHELL
+                .fence(
+                    "work resolve order-8 --not-applied --result ch_1 --reason checked".split(" "))
+                .exit())
+        .isEqualTo(Exit.USAGE);
+  }
+
+  @Test
+  void ambiguousJob_isFoundByKeyAndResolved() {
     run("order-4711", "lost");
 
     assertThat(SHELL.fence("work", "list", "--state", "suspended").out())
@@ -89,15 +117,15 @@ class FenceTest {
         .contains("manual_resolution");
     assertThat(SHELL.fence("work", "retry", "order-4711", "--reason", "again"))
         .satisfies(
-            answer -> {
-              assertThat(answer.exit()).isEqualTo(Exit.FOUND_SOMETHING);
-              assertThat(answer.out()).contains("0 changed").contains("DUR117");
+            response -> {
+              assertThat(response.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+              assertThat(response.out()).contains("0 changed").contains("DUR117");
             });
 
     assertThat(SHELL.fence("work", "show", "order-4711").out())
         .containsPattern("fence work resolve [-0-9a-f]{36} --applied --reason");
 
-    Shell.Answer resolved =
+    Shell.Result resolved =
         SHELL.fence(
             "work",
             "resolve",
@@ -110,7 +138,7 @@ class FenceTest {
             "--actor",
             "anna");
 
-    assertThat(resolved.exit()).isEqualTo(Exit.DONE);
+    assertThat(resolved.exit()).isEqualTo(Exit.OK);
     assertThat(SHELL.fence("work", "show", "order-4711").out())
         .contains("SUCCEEDED")
         .contains("anna")
@@ -118,7 +146,7 @@ class FenceTest {
   }
 
   @Test
-  void allThatFailed_runAgainAfterADryRun() throws IOException {
+  void failedJobs_areRetriedAfterADryRun() throws IOException {
     run("order-1", "refused");
     run("order-2", "refused");
     String[] retry = {
@@ -138,28 +166,27 @@ class FenceTest {
     assertThat(json(SHELL.fence(dryRun)).get("changed").asInt()).isEqualTo(2);
     assertThat(json(SHELL.fence(retry)).get("changed").asInt()).isEqualTo(2);
 
-    assertThat(SHELL.fence("work", "list", "--state", "failed").exit())
-        .isEqualTo(Exit.NOTHING_MATCHES);
+    assertThat(SHELL.fence("work", "list", "--state", "failed").exit()).isEqualTo(Exit.NO_MATCH);
     assertThat(SHELL.fence("work", "cancel", "order-1", "--reason", "tidy up").exit())
-        .isEqualTo(Exit.DONE);
+        .isEqualTo(Exit.OK);
     assertThat(SHELL.fence("work", "cancel", "order-2", "--reason", "tidy up").exit())
-        .isEqualTo(Exit.DONE);
+        .isEqualTo(Exit.OK);
   }
 
   @Test
-  void partOfAKey_isToldToBeTooLittle() {
-    Shell.Answer answer = SHELL.fence("work", "show", "4711");
+  void partialKey_doesNotMatch() {
+    Shell.Result response = SHELL.fence("work", "show", "4711");
 
-    assertThat(answer.exit()).isEqualTo(Exit.NOTHING_MATCHES);
-    assertThat(answer.err()).contains("Give the whole key");
+    assertThat(response.exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(response.err()).contains("Keys must match exactly");
   }
 
   @Test
-  void decisionAboutNothingInParticular_isAskedAbout() {
-    Shell.Answer answer = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
+  void commandWithoutAFilter_requiresAll() {
+    Shell.Result response = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
 
-    assertThat(answer.exit()).isEqualTo(Exit.WRONG_USE);
-    assertThat(answer.err()).contains("--all");
+    assertThat(response.exit()).isEqualTo(Exit.USAGE);
+    assertThat(response.err()).contains("--all");
   }
 
   @Test
@@ -172,14 +199,14 @@ class FenceTest {
           .containsEntry("spring.datasource.username", shell.prefix + "_runtime")
           .containsKeys(
               "spring.datasource.url", "spring.datasource.password", "fence.operator.password");
-      assertThat(asViewer(first, "work", "list").exit()).isEqualTo(Exit.NOTHING_MATCHES);
+      assertThat(asViewer(first, "work", "list").exit()).isEqualTo(Exit.NO_MATCH);
       assertThat(asViewer(first, "epoch", "rotate", "--reason", "restored").err())
           .contains("Log in as " + shell.prefix + "_owner");
       assertThat(shell.init().out()).doesNotContain("password=");
     }
   }
 
-  private static Shell.Answer asViewer(Properties settings, String... command) {
+  private static Shell.Result asViewer(Properties settings, String... command) {
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(List.of("--url", settings.getProperty("spring.datasource.url")));
     arguments.addAll(List.of("--username", settings.getProperty("fence.viewer.username")));
@@ -189,23 +216,22 @@ class FenceTest {
   }
 
   @Test
-  void oneLogin_isEnoughToBeginWith() {
+  void init_supportsASingleRole() {
     try (Shell shell = new Shell()) {
-      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.DONE);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.OK);
       assertThat(shell.fence("status").out())
           .contains("epoch")
-          .contains("logins     one\n")
+          .contains("roles      single\n")
           .contains("suspended  0");
-      assertThat(SHELL.fence("status").out()).contains("one for each service");
+      assertThat(SHELL.fence("status").out()).contains("restricted");
     }
   }
 
   @Test
-  void serverThatDoesNotAnswer_isToldApartFromWrongOptions() {
+  void connectionAndUsageErrors_haveDifferentExitCodes() {
     assertThat(Shell.run(Map.of("PGHOST", "localhost", "PGPORT", "1"), "status").exit())
         .isEqualTo(Exit.STORE_UNUSABLE);
-    assertThat(Shell.run(Map.of(), "work", "list", "--state", "lost").exit())
-        .isEqualTo(Exit.WRONG_USE);
+    assertThat(Shell.run(Map.of(), "work", "list", "--state", "lost").exit()).isEqualTo(Exit.USAGE);
   }
 
   @Test
@@ -215,8 +241,8 @@ class FenceTest {
     assertThat(Shell.run(Map.of()).out()).contains("doctor");
   }
 
-  private static JsonNode json(Shell.Answer answer) throws IOException {
-    return new ObjectMapper().readTree(answer.out());
+  private static JsonNode json(Shell.Result response) throws IOException {
+    return new ObjectMapper().readTree(response.out());
   }
 
   @Test
@@ -229,19 +255,19 @@ class FenceTest {
           .migrate();
       String owner = shell.environment().getOrDefault("PGUSER", "");
 
-      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.DONE);
+      assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.OK);
       assertThat(shell.fence("init", "--prefix", shell.prefix, "--application", owner).err())
           .contains("owns the schema");
       assertThat(shell.init().out()).contains("fence.operator.password=");
-      assertThat(shell.fence("status").out()).contains("one for each service");
+      assertThat(shell.fence("status").out()).contains("restricted");
     }
   }
 
   @Test
   void initWithAnotherPrefix_isRefused() {
-    Shell.Answer answer = SHELL.fence("init", "--prefix", "mistyped");
+    Shell.Result response = SHELL.fence("init", "--prefix", "mistyped");
 
-    assertThat(answer.exit()).isEqualTo(Exit.WRONG_USE);
-    assertThat(answer.err()).contains("Pass their --prefix");
+    assertThat(response.exit()).isEqualTo(Exit.USAGE);
+    assertThat(response.err()).contains("Pass their --prefix");
   }
 }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Runs the command against an empty database of its own, with logins of its own. */
+/** Runs the CLI against a dedicated database with its own roles. */
 final class Shell implements AutoCloseable {
 
   private static final List<String> ROLES =
@@ -20,15 +20,13 @@ final class Shell implements AutoCloseable {
   final String prefix = "cli_" + UUID.randomUUID().toString().substring(0, 8);
   final String database = PostgresServer.shared().createDatabase();
 
-  /** What a command has said. */
-  record Answer(int exit, String out, String err) {}
+  record Result(int exit, String out, String err) {}
 
   /** Runs a command as a superuser. */
-  Answer fence(String... arguments) {
+  Result fence(String... arguments) {
     return run(environment(), arguments);
   }
 
-  /** Returns the variables that lead to the database as a superuser. */
   Map<String, String> environment() {
     PGSimpleDataSource superuser = (PGSimpleDataSource) PostgresServer.shared().superuser(database);
     Map<String, String> environment = new HashMap<>();
@@ -42,15 +40,15 @@ final class Shell implements AutoCloseable {
     return environment;
   }
 
-  static Answer run(Map<String, String> environment, String... arguments) {
+  static Result run(Map<String, String> environment, String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int exit =
         Fence.run(environment, new PrintWriter(out, true), new PrintWriter(err, true), arguments);
-    return new Answer(exit, out.toString(), err.toString());
+    return new Result(exit, out.toString(), err.toString());
   }
 
-  Answer init() {
+  Result init() {
     return fence("init", "--prefix", prefix);
   }
 
@@ -58,7 +56,7 @@ final class Shell implements AutoCloseable {
     return PostgresServer.shared().superuser(database).getConnection();
   }
 
-  /** Runs SQL; {@code %p} is the prefix of the logins and {@code %d} the database. */
+  /** Runs SQL, replacing {@code %p} with the role prefix and {@code %d} with the database name. */
   void sql(String text) {
     try (Connection connection = connect();
         var statement = connection.createStatement()) {

@@ -12,69 +12,67 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Decisions about Work, in the order of the form. */
+/** The actions on jobs, in display order. */
 enum Action {
-  RUN_NOW("Run it now", "Run them now"),
+  RETRY("Retry now", "Retry all now"),
   APPLIED("The effect happened", "The effects happened"),
   NOT_APPLIED("The effect did not happen", "The effects did not happen"),
-  CANCEL("Cancel it", "Cancel them");
+  CANCEL("Cancel job", "Cancel all");
 
-  private final String aboutOne;
-  private final String aboutMany;
+  private final String label;
+  private final String bulkLabel;
 
-  Action(String aboutOne, String aboutMany) {
-    this.aboutOne = aboutOne;
-    this.aboutMany = aboutMany;
+  Action(String label, String bulkLabel) {
+    this.label = label;
+    this.bulkLabel = bulkLabel;
   }
 
   static Optional<Action> of(String value) {
     return Arrays.stream(values()).filter(action -> action.value().equals(value)).findAny();
   }
 
-  /** Returns the value of its form field. */
+  /** Returns the form value. */
   String value() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  String aboutOne() {
-    return aboutOne;
+  String label() {
+    return label;
   }
 
-  String aboutMany() {
-    return aboutMany;
+  String bulkLabel() {
+    return bulkLabel;
   }
 
   /**
-   * Carries it out.
+   * Executes the action.
    *
-   * @param result of the effect; null when it is not known
+   * @param result the provider's result, or null if it is unknown
    */
-  CommandResult carryOut(
-      WorkOperator operator, WorkFilter which, @Nullable String result, AuditInfo decision) {
+  CommandResult execute(
+      WorkOperator operator, WorkFilter filter, @Nullable String result, AuditInfo audit) {
     return switch (this) {
-      case RUN_NOW -> operator.retry(which, decision);
-      case APPLIED -> operator.resolve(which, Evidence.applied(result), decision);
-      case NOT_APPLIED -> operator.resolve(which, Evidence.notApplied(), decision);
-      case CANCEL -> operator.cancel(which, decision);
+      case RETRY -> operator.retry(filter, audit);
+      case APPLIED -> operator.resolve(filter, Evidence.applied(result), audit);
+      case NOT_APPLIED -> operator.resolve(filter, Evidence.notApplied(), audit);
+      case CANCEL -> operator.cancel(filter, audit);
     };
   }
 
-  /** Says what follows for one Work. */
+  /** Describes what the action would do to a job. */
   String consequence(WorkView work) {
     return switch (this) {
-      case RUN_NOW -> "A worker tries again at once, with the same key. " + repetition(work);
-      case APPLIED -> "The Work ends as succeeded, and the application is told. Nothing is sent.";
+      case RETRY -> "The job runs again with the same provider key. " + repetition(work);
+      case APPLIED -> "Marks the job as succeeded without calling the provider.";
       case NOT_APPLIED ->
-          "Say this only if no earlier call can still arrive at the provider. "
+          "Choose this only if no earlier call can still reach the provider. "
               + (work.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
-                  ? "The Work stays suspended; afterwards run it or cancel it."
-                  : "The Work is tried again if its contract allows another attempt; otherwise it"
-                      + " fails.");
+                  ? "The job stays suspended until you retry or cancel it."
+                  : "The job is retried if it has attempts left, and fails otherwise.");
       case CANCEL ->
           work.ambiguous() || work.leaseExpiresAt().isPresent()
-              ? "The request is recorded. The Work ends as soon as it is known whether the effect"
-                  + " happened."
-              : "The Work ends now, and the application is told. Nothing is sent.";
+              ? "Requests cancellation. The job finishes once its outcome is known."
+              : "Cancels the job immediately without calling the provider.";
     };
   }
 
@@ -83,10 +81,8 @@ enum Action {
       return "No earlier call has had an effect.";
     }
     return switch (work.providerSafety()) {
-      case PROVIDER_KEYED ->
-          "If an earlier call arrived, the provider knows the key and does nothing twice.";
-      case IDEMPOTENT ->
-          "An earlier call may have arrived; the contract says that a second one does no harm.";
+      case PROVIDER_KEYED -> "The provider deduplicates repeated calls.";
+      case IDEMPOTENT -> "An earlier call may have succeeded, but the effect is idempotent.";
       case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> "An earlier call may have arrived.";
     };
   }

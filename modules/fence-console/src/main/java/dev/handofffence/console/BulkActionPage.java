@@ -9,21 +9,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A decision about all Work that matches a search: first what it would do, then the deed. */
+/** Previews and applies an action to all jobs that match a search. */
 final class BulkActionPage {
 
   private static final String STEP = "step";
   private static final String DO = "do";
 
-  private final PageContext desk;
+  private final PageContext context;
   private final Selection selection;
 
-  BulkActionPage(PageContext desk) {
-    this.desk = desk;
-    this.selection = Selection.of(desk.request());
+  BulkActionPage(PageContext context) {
+    this.context = context;
+    this.selection = Selection.of(context.request());
   }
 
-  /** Returns the form below the results of a search. */
   Html form() {
     List<Html> actions =
         Arrays.stream(Action.values())
@@ -33,48 +32,47 @@ final class BulkActionPage {
                         "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\""
                             + " required> {}</label>\n",
                         action.value(),
-                        action.aboutMany()))
+                        action.bulkLabel()))
             .toList();
     return Html.of(
         """
-        <form class="decide" id="decide" method="post" action="{}">
-        <fieldset><legend>Decide about all that match, not only those shown</legend>
+        <form class="actions" id="actions" method="post" action="{}">
+        <fieldset><legend>Apply to all matching jobs, including those not shown</legend>
         {}{}{}</fieldset>
-        <label>Why<input name="reason" required maxlength="2000"></label>
-        <button>See what would happen</button>
+        <label>Reason<input name="reason" required maxlength="2000"></label>
+        <button>Preview</button>
         </form>
         """,
-        desk.path("/work"),
+        context.path("/work"),
         selection.hidden(),
-        desk.token(about()),
+        context.token(subject()),
         actions);
   }
 
-  private String about() {
+  private String subject() {
     return "many " + selection.query();
   }
 
-  ConsoleResponse decide() {
-    ConsoleRequest request = desk.request();
+  ConsoleResponse submit() {
+    ConsoleRequest request = context.request();
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
-    if (!desk.tokens().isOurs(request, about()) || selection.isEmpty() || action.isEmpty()) {
+    if (!context.tokens().isValid(request, subject()) || selection.isEmpty() || action.isEmpty()) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
-    boolean isDone = request.parameter(STEP).orElse("").equals(DO);
-    AuditInfo decision = desk.decision();
-    WorkOperator operator = isDone ? desk.operator() : desk.operator().dryRun();
-    CommandResult decided =
-        action.get().carryOut(operator, selection.filter(operator), null, decision);
-    return isDone ? done(decided) : preview(action.get(), decided);
+    boolean isConfirmed = request.parameter(STEP).orElse("").equals(DO);
+    AuditInfo audit = context.audit();
+    WorkOperator operator = isConfirmed ? context.operator() : context.operator().dryRun();
+    CommandResult outcome = action.get().execute(operator, selection.filter(operator), null, audit);
+    return isConfirmed ? done(outcome) : preview(action.get(), outcome);
   }
 
-  private ConsoleResponse preview(Action action, CommandResult decided) {
+  private ConsoleResponse preview(Action action, CommandResult outcome) {
     Html confirm =
-        decided.changed() == 0
-            ? Html.NOTHING
+        outcome.changed() == 0
+            ? Html.EMPTY
             : Html.of(
                 """
-                <form class="decide" method="post" action="{}">
+                <form class="actions" method="post" action="{}">
                 {}{}
                 <input type="hidden" name="step" value="do">
                 <input type="hidden" name="action" value="{}">
@@ -82,59 +80,61 @@ final class BulkActionPage {
                 <button class="strong">{}</button>
                 </form>
                 """,
-                desk.path("/work"),
+                context.path("/work"),
                 selection.hidden(),
-                desk.token(about()),
+                context.token(subject()),
                 action.value(),
-                desk.request().parameter("reason").orElse(""),
-                action.aboutMany());
-    return desk.page(
+                context.request().parameter("reason").orElse(""),
+                action.bulkLabel());
+    return context.page(
         "/work",
-        "What would happen",
+        "Preview",
         Html.of(
             """
-            <section><h2>{}: {}</h2><dl>{}<dt>Why</dt><dd>{}</dd></dl>{}</section>
+            <section><h2>{}: {}</h2><dl>{}<dt>Reason</dt><dd>{}</dd></dl>{}</section>
             {}{}""",
-            action.aboutMany(),
-            Labels.count(decided.changed(), "Work would change", "Works would change"),
+            action.bulkLabel(),
+            Labels.count(outcome.changed(), "job would change", "jobs would change"),
             selection.described(),
-            desk.request().parameter("reason").orElse(""),
+            context.request().parameter("reason").orElse(""),
             confirm,
-            refused(decided),
+            refused(outcome),
             back()));
   }
 
-  private ConsoleResponse done(CommandResult decided) {
-    return desk.page(
+  private ConsoleResponse done(CommandResult outcome) {
+    return context.page(
         "/work",
         "Done",
         Html.of(
             "{}{}{}",
-            Layout.notice("good", Labels.count(decided.changed(), "Work changed", "Works changed")),
-            refused(decided),
+            Layout.notice("good", Labels.count(outcome.changed(), "job changed", "jobs changed")),
+            refused(outcome),
             back()));
   }
 
   private Html back() {
     return Html.of(
-        "<p><a href=\"{}?{}\">Back to the search</a></p>", desk.path("/work"), selection.query());
+        "<p><a href=\"{}?{}\">Back to the search</a></p>",
+        context.path("/work"),
+        selection.query());
   }
 
-  /** Says what stays as it is, and why. */
-  static Html refused(CommandResult decided) {
-    if (decided.refused().isEmpty()) {
-      return Html.NOTHING;
+  /** Renders the refused jobs by problem. */
+  static Html refused(CommandResult outcome) {
+    if (outcome.refused().isEmpty()) {
+      return Html.EMPTY;
     }
     return Layout.table(
-        "What stays as it is",
-        List.of("What stays as it is", "Why", "What helps", "Code"),
-        decided.refused().entrySet().stream().map(BulkActionPage::row).toList());
+        "Refused jobs",
+        List.of("Refused jobs", "Reason", "Fix", "Code"),
+        outcome.refused().entrySet().stream().map(BulkActionPage::row).toList());
   }
 
   private static List<Object> row(Map.Entry<Problem, Long> refused) {
     Problem problem = refused.getKey();
     return List.of(
-        Labels.count(refused.getValue(), "Work", "Works"),
+        Labels.count(refused.getValue(), "job", "jobs"),
         problem.message(),
         problem.fix(),
         problem.code());

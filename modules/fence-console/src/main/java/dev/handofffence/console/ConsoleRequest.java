@@ -6,16 +6,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A request of a browser, whichever server has received it.
+ * An HTTP request, independent of the server that received it.
  *
- * @param method such as {@code GET}
- * @param basePath where the console is served, such as {@code /admin/fence}; empty at the root
- * @param path below it, decoded; begins with a slash
- * @param headers the first value of each, by name
- * @param parameters of the query or the form, decoded; the first value of each
- * @param formFields hidden fields that each form has to send back, such as the token of the
- *     server's own protection; empty where it has none
- * @param user who asks
+ * @param method the HTTP method, such as {@code GET}
+ * @param basePath the path at which the console is mounted, such as {@code /admin/fence}; empty for
+ *     the root
+ * @param path the decoded path relative to the base path, with a leading slash
+ * @param headers the first value of each header
+ * @param parameters the first decoded value of each query or form parameter
+ * @param formFields hidden fields to add to every form, such as the server's CSRF token
+ * @param user the authenticated user
  */
 public record ConsoleRequest(
     String method,
@@ -26,7 +26,17 @@ public record ConsoleRequest(
     Map<String, String> formFields,
     ConsoleUser user) {
 
-  /** Copies the maps, headers without regard to case. */
+  /**
+   * Creates a request with immutable copies of the maps.
+   *
+   * @param method the HTTP method
+   * @param basePath the mount path
+   * @param path the relative path
+   * @param headers the headers; names are converted to lowercase
+   * @param parameters the parameters
+   * @param formFields the hidden fields
+   * @param user the authenticated user
+   */
   public ConsoleRequest {
     Map<String, String> byName = new TreeMap<>();
     headers.forEach((name, value) -> byName.put(name.toLowerCase(Locale.ROOT), value));
@@ -39,7 +49,7 @@ public record ConsoleRequest(
     return Optional.ofNullable(headers.get(name));
   }
 
-  /** Returns a parameter without spaces around it; empty when nothing was typed. */
+  /** Returns a trimmed parameter, or empty if it is missing or blank. */
   Optional<String> parameter(String name) {
     return Optional.ofNullable(parameters.get(name)).map(String::strip).filter(s -> !s.isEmpty());
   }

@@ -6,13 +6,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Answer to the browser. The server sends all headers as they are: they are part of the console's
- * safety.
+ * An HTTP response. The server must send all headers unchanged, since they include the security
+ * policy.
  */
 public final class ConsoleResponse {
 
-  /** No script runs, whatever a payload holds, and no other page can frame or send these. */
-  private static final Map<String, String> SAFETY =
+  /** Blocks scripts, framing and cross-origin access. */
+  private static final Map<String, String> SECURITY_HEADERS =
       Map.of(
           "Content-Security-Policy",
           "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self';"
@@ -38,15 +38,17 @@ public final class ConsoleResponse {
     this.body = body;
   }
 
+  /** {@return the HTTP status code} */
   public int status() {
     return status;
   }
 
+  /** {@return the response headers} */
   public Map<String, String> headers() {
     return Collections.unmodifiableMap(headers);
   }
 
-  /** Returns the bytes to send; not a copy. */
+  /** {@return the response body, which is not copied} */
   public byte[] body() {
     return body;
   }
@@ -63,7 +65,7 @@ public final class ConsoleResponse {
     return of(200, type, "max-age=3600", body);
   }
 
-  /** Sends the browser to a page, so that its reload repeats nothing. */
+  /** Redirects with status 303, so that a reload does not resubmit the form. */
   static ConsoleResponse redirect(String location) {
     ConsoleResponse empty = of(303, "text/plain", "no-store", new byte[0]);
     empty.headers.put("Location", location);
@@ -71,7 +73,7 @@ public final class ConsoleResponse {
   }
 
   private static ConsoleResponse of(int status, String type, String caching, byte[] body) {
-    Map<String, String> headers = new LinkedHashMap<>(SAFETY);
+    Map<String, String> headers = new LinkedHashMap<>(SECURITY_HEADERS);
     headers.put("Content-Type", type);
     headers.put("Cache-Control", caching);
     return new ConsoleResponse(status, headers, body);

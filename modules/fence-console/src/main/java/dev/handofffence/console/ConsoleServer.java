@@ -18,14 +18,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a console with the HTTP server of the JDK, for where the application has none. It has no
- * login of its own: bind it to the machine itself, or put a proxy that knows its users before it.
+ * Serves a console with the JDK's HTTP server. It does not authenticate users: bind it to the
+ * loopback interface or put it behind an authenticating proxy.
  */
 public final class ConsoleServer implements AutoCloseable {
 
   private static final int THREADS = 8;
-  private static final int LONGEST_FORM = 100_000;
-  private static final long PATIENCE_SECONDS = 5;
+  private static final int MAX_FORM_BYTES = 100_000;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private final HttpServer server;
   private final ExecutorService threads;
@@ -36,13 +36,15 @@ public final class ConsoleServer implements AutoCloseable {
   }
 
   /**
-   * Starts to serve.
+   * Starts a server.
    *
-   * @param address port 0 for any that is free
-   * @param basePath where the pages are, such as {@code /fence}; empty for the root
-   * @param users says who sends a request, by its headers, whose names are in lower case; empty
-   *     refuses it
-   * @throws IOException when the port is taken
+   * @param console the console to serve
+   * @param address the address to bind; port 0 selects a free port
+   * @param basePath the mount path, such as {@code /fence}; empty for the root
+   * @param users maps request headers, with lowercase names, to a user; an empty result yields
+   *     status 403
+   * @return the running server
+   * @throws IOException if the address cannot be bound
    */
   public static ConsoleServer start(
       FenceConsole console,
@@ -57,25 +59,25 @@ public final class ConsoleServer implements AutoCloseable {
         basePath.isEmpty() ? "/" : basePath,
         exchange -> {
           try (exchange) {
-            answer(console, basePath, users, exchange);
+            handle(console, basePath, users, exchange);
           }
         });
     server.start();
     return new ConsoleServer(server, threads);
   }
 
-  /** Returns where it listens. */
+  /** {@return the bound address} */
   public InetSocketAddress address() {
     return server.getAddress();
   }
 
-  /** Stops it; requests that are being answered have five seconds. */
+  /** Stops the server and waits up to five seconds for running handlers. */
   @Override
   public void close() {
     server.stop(0);
     threads.shutdown();
     try {
-      if (!threads.awaitTermination(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         threads.shutdownNow();
       }
     } catch (InterruptedException e) {
@@ -84,7 +86,7 @@ public final class ConsoleServer implements AutoCloseable {
     }
   }
 
-  private static void answer(
+  private static void handle(
       FenceConsole console,
       String basePath,
       Function<Map<String, String>, Optional<ConsoleUser>> users,
@@ -99,8 +101,8 @@ public final class ConsoleServer implements AutoCloseable {
       exchange.sendResponseHeaders(403, -1);
       return;
     }
-    byte[] form = exchange.getRequestBody().readNBytes(LONGEST_FORM + 1);
-    if (form.length > LONGEST_FORM) {
+    byte[] form = exchange.getRequestBody().readNBytes(MAX_FORM_BYTES + 1);
+    if (form.length > MAX_FORM_BYTES) {
       exchange.sendResponseHeaders(413, -1);
       return;
     }

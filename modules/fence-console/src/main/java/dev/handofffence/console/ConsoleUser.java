@@ -3,33 +3,42 @@ package dev.handofffence.console;
 import java.util.Set;
 
 /**
- * A person who looks at the console. The application, or whatever stands before the console, knows
- * who that is.
+ * A user who was authenticated by the application or a proxy. Every user can view the pages.
  *
- * @param name recorded with each decision, 1 to 200 characters
- * @param rights beyond seeing the pages
+ * @param name the actor recorded for each action, 1 to 200 characters
+ * @param permissions the user's additional permissions
  */
-public record ConsoleUser(String name, Set<Permission> rights) {
+public record ConsoleUser(String name, Set<Permission> permissions) {
 
-  /** Copies the rights. */
+  /**
+   * Creates a user.
+   *
+   * @param name the user's name
+   * @param permissions the permissions; copied
+   */
   public ConsoleUser {
-    rights = Set.copyOf(rights);
+    permissions = Set.copyOf(permissions);
   }
 
-  /** Returns a person who sees the pages and nothing else. */
+  /**
+   * Creates a read-only user.
+   *
+   * @param name the user's name
+   * @return a user without additional permissions
+   */
   public static ConsoleUser viewer(String name) {
     return new ConsoleUser(name, Set.of());
   }
 
-  /** Rights of a person beyond seeing the pages. */
+  /** A permission in addition to viewing pages. */
   public enum Permission {
-    /** Decide about Work, and drain workers. */
+    /** Retry, resolve, cancel and release jobs; drain and resume workers. */
     OPERATE,
     /** Read payloads, results and headers. */
     READ_PAYLOADS
   }
 
-  boolean may(Permission right) {
-    return rights.contains(right);
+  boolean has(Permission permission) {
+    return permissions.contains(permission);
   }
 }

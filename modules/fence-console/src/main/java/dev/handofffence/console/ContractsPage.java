@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** How each contract is doing. */
+/** Shows job counts by contract and state. */
 final class ContractsPage {
 
   private static final List<WorkState> STATES =
@@ -19,29 +19,32 @@ final class ContractsPage {
           WorkState.FAILED,
           WorkState.CANCELED);
 
-  private final PageContext desk;
+  private final PageContext context;
 
-  ContractsPage(PageContext desk) {
-    this.desk = desk;
+  ContractsPage(PageContext context) {
+    this.context = context;
   }
 
   ConsoleResponse show() {
     Map<String, List<WorkCount>> contracts =
-        desk.operator().counts().stream()
+        context.operator().counts().stream()
             .collect(Collectors.groupingBy(WorkCount::contract, TreeMap::new, Collectors.toList()));
     if (contracts.isEmpty()) {
-      return desk.page(
-          "/contracts", "Contracts", Layout.notice("plain", "No contract has any open Work."));
+      return context.page(
+          "/contracts",
+          "Contracts",
+          Layout.notice("plain", "No unfinished, failed or canceled jobs."));
     }
     List<String> columns = new ArrayList<>(List.of("Contract"));
     STATES.forEach(state -> columns.add(Labels.capitalized(state)));
-    columns.add("Last codes");
+    columns.add("Outcome codes");
     List<List<Object>> rows = new ArrayList<>();
     contracts.forEach((name, counts) -> rows.add(row(name, counts)));
-    return desk.page(
+    return context.page(
         "/contracts",
         "Contracts",
-        Html.of("<p>Work that has not succeeded.</p>{}", Layout.table("Contracts", columns, rows)));
+        Html.of(
+            "<p>Jobs that have not succeeded.</p>{}", Layout.table("Contracts", columns, rows)));
   }
 
   private List<Object> row(String contract, List<WorkCount> counts) {
@@ -54,7 +57,7 @@ final class ContractsPage {
               ? Html.of("<span class=\"none\">0</span>")
               : Html.of(
                   "<a href=\"{}?{}\">{}</a>",
-                  desk.path("/work"),
+                  context.path("/work"),
                   Selection.of(contract, state, "").query(),
                   Labels.count(number)));
     }

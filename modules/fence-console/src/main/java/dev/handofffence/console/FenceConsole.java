@@ -17,15 +17,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The console: pages for people on call, made on the server, without scripts. Any server can serve
- * them, below any path; who may open them is decided before {@link #handle}.
+ * A server-rendered web console for operators. It can be mounted at any path of any HTTP server.
+ * The caller authenticates users before calling {@link #handle}. Stateless and thread-safe.
  *
- * <p>Keeps no sessions. Thread-safe.
+ * <pre>{@code
+ * ConsoleServer server =
+ *     ConsoleServer.start(
+ *         FenceConsole.of(dataSource),
+ *         new InetSocketAddress("127.0.0.1", 7077),
+ *         "/fence",
+ *         // X-User must be set by an authenticating proxy.
+ *         headers -> Optional.ofNullable(headers.get("x-user")).map(ConsoleUser::viewer));
+ * }</pre>
  */
 public final class FenceConsole {
 
   private static final Logger LOG = LoggerFactory.getLogger(FenceConsole.class);
-  private static final int BYTES_OF_A_SECRET = 32;
+  private static final int SECRET_BYTES = 32;
 
   private final DataSource operator;
   private final DataSource viewer;
@@ -38,102 +46,115 @@ public final class FenceConsole {
   }
 
   /**
-   * Returns the console of a store. Opens nothing.
+   * Creates a console without connecting to the database.
    *
-   * @param operator the operator's login, or the only one
+   * @param operator connections of the operator role, or of the only role in a single-role setup
+   * @return the console
    */
   public static FenceConsole of(DataSource operator) {
     Objects.requireNonNull(operator, "operator");
-    byte[] secret = new byte[BYTES_OF_A_SECRET];
+    byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     return new FenceConsole(operator, operator, new FormTokens(secret, InstantSource.system()));
   }
 
   /**
-   * Sets the login for people who may only look: then the database refuses their decisions as well.
+   * Sets the data source for users without {@link Permission#OPERATE}, so that the database also
+   * enforces read-only access. Default: the operator's data source.
+   *
+   * @param dataSource connections of the viewer role
+   * @return a copy with this data source
    */
-  public FenceConsole viewer(DataSource login) {
-    return new FenceConsole(operator, Objects.requireNonNull(login, "login"), tokens);
+  public FenceConsole viewer(DataSource dataSource) {
+    return new FenceConsole(operator, Objects.requireNonNull(dataSource, "login"), tokens);
   }
 
   /**
-   * Sets the secret that signs forms, where several processes serve one console. By default it is
-   * random, and forms are good in the process that has made them.
+   * Sets the secret that signs forms. All processes that serve the same console must share it.
+   * Default: a random secret.
    *
-   * @param secret 32 random bytes or more
+   * @param secret at least 32 random bytes
+   * @return a copy with this secret
+   * @throws IllegalArgumentException if the secret is too short
    */
   public FenceConsole secret(byte[] secret) {
-    if (secret.length < BYTES_OF_A_SECRET) {
-      throw new IllegalArgumentException("The secret needs " + BYTES_OF_A_SECRET + " bytes");
+    if (secret.length < SECRET_BYTES) {
+      throw new IllegalArgumentException(
+          "secret must have at least " + SECRET_BYTES + " bytes, but had " + secret.length);
     }
     return new FenceConsole(operator, viewer, new FormTokens(secret, InstantSource.system()));
   }
 
-  /** Answers a request. Failures of the database are pages as well. */
+  /**
+   * Handles a request.
+   *
+   * @param request the request of an authenticated user
+   * @return the response; database failures are rendered as error pages
+   */
   public ConsoleResponse handle(ConsoleRequest request) {
     try {
       return switch (request.method()) {
         case "GET", "HEAD" -> get(request);
         case "POST" -> post(request);
-        default -> Messages.of(request, 405, "This cannot be done here.");
+        default -> Messages.of(request, 405, "Method not allowed.");
       };
     } catch (FenceException e) {
-      LOG.warn("A page failed with {}", e.problem().code());
+      LOG.warn("Console request failed with {}", e.problem().code());
       return Messages.of(request, Messages.status(e.problem()), String.valueOf(e.getMessage()));
     } catch (DataAccessException e) {
-      LOG.warn("A page failed with SQLSTATE {}", e.sqlState());
+      LOG.warn("Console request failed with SQLSTATE {}", e.sqlState());
       return e.sqlState().equals("42501")
           ? Messages.of(
               request,
               403,
-              "The login of the database may not do that. The console needs that of the operator.")
-          : Messages.of(request, 500, "The database refused with SQLSTATE " + e.sqlState() + ".");
+              "The database role lacks the required privileges. Configure the console with the operator role.")
+          : Messages.of(request, 500, "The query failed with SQLSTATE " + e.sqlState() + ".");
     }
   }
 
   private ConsoleResponse get(ConsoleRequest request) {
-    PageContext desk = desk(request);
+    PageContext context = context(request);
     String path = request.path();
     if (path.startsWith(WorkPage.PATH)) {
-      return new WorkPage(desk).show();
+      return new WorkPage(context).show();
     }
     return switch (path) {
-      case "", "/" -> new NeedsAttentionPage(desk).show();
-      case "/work" -> new SearchPage(desk).show();
-      case "/contracts" -> new ContractsPage(desk).show();
-      case "/workers" -> new WorkersPage(desk).show();
-      case "/store" -> new StorePage(desk).show();
+      case "", "/" -> new NeedsAttentionPage(context).show();
+      case "/work" -> new SearchPage(context).show();
+      case "/contracts" -> new ContractsPage(context).show();
+      case "/workers" -> new WorkersPage(context).show();
+      case "/store" -> new StorePage(context).show();
       case "/console.css" -> asset("text/css; charset=utf-8", "console.css");
       case "/icon.svg" -> asset("image/svg+xml", "icon.svg");
-      default -> Messages.of(request, 404, "There is no such page.");
+      default -> Messages.of(request, 404, "Page not found.");
     };
   }
 
   private ConsoleResponse post(ConsoleRequest request) {
     if (isFromAnotherSite(request)) {
-      return Messages.of(request, 403, "This form was sent by another site.");
-    } else if (!request.user().may(Permission.OPERATE)) {
-      return Messages.of(request, 403, "You may look, and not decide.");
+      return Messages.of(request, 403, "Cross-site form submissions are not allowed.");
+    } else if (!request.user().has(Permission.OPERATE)) {
+      return Messages.of(request, 403, "You have read-only access.");
     }
-    PageContext desk = desk(request);
+    PageContext context = context(request);
     String path = request.path();
     if (path.startsWith(WorkPage.PATH)) {
-      return new WorkPage(desk).decide();
+      return new WorkPage(context).submit();
     }
     return switch (path) {
-      case "/work" -> new BulkActionPage(desk).decide();
-      case "/workers" -> new WorkersPage(desk).decide();
-      case "/store" -> new StorePage(desk).release();
-      default -> Messages.of(request, 404, "There is no such page.");
+      case "/work" -> new BulkActionPage(context).submit();
+      case "/workers" -> new WorkersPage(context).submit();
+      case "/store" -> new StorePage(context).release();
+      default -> Messages.of(request, 404, "Page not found.");
     };
   }
 
-  private PageContext desk(ConsoleRequest request) {
-    DataSource login = request.user().may(Permission.OPERATE) ? operator : viewer;
-    return new PageContext(request, WorkOperator.of(login), WorkStore.of(login), tokens);
+  private PageContext context(ConsoleRequest request) {
+    DataSource dataSource = request.user().has(Permission.OPERATE) ? operator : viewer;
+    return new PageContext(request, WorkOperator.of(dataSource), WorkStore.of(dataSource), tokens);
   }
 
-  /** Browsers say where a form was; the token is the second lock. */
+  /** Checks the browser's origin headers, as a CSRF defense in addition to the form token. */
   private static boolean isFromAnotherSite(ConsoleRequest request) {
     Optional<String> site = request.header("sec-fetch-site");
     if (site.isPresent()) {

@@ -13,13 +13,13 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Signs forms, so that only what this console has shown to a person can be sent by that person.
- * Each form has the id of its decision: sent twice, it is carried out once.
+ * Signs forms for one user and subject. Each form has its own command ID, so submitting it twice
+ * applies the action once.
  */
 final class FormTokens {
 
   private static final String ALGORITHM = "HmacSHA256";
-  private static final Duration LONGEST = Duration.ofHours(12);
+  private static final Duration MAX_AGE = Duration.ofHours(12);
 
   private final byte[] secret;
   private final InstantSource time;
@@ -32,45 +32,45 @@ final class FormTokens {
   /**
    * Returns the hidden fields of a form.
    *
-   * @param about what the form decides about
+   * @param subject identifies the jobs or worker that the form acts on
    */
-  Html fields(ConsoleUser user, String about) {
-    String decision = UUID.randomUUID().toString();
+  Html fields(ConsoleUser user, String subject) {
+    String commandId = UUID.randomUUID().toString();
     String issued = String.valueOf(time.instant().getEpochSecond());
     return Html.of(
         """
-        <input type="hidden" name="decision" value="{}">
+        <input type="hidden" name="commandId" value="{}">
         <input type="hidden" name="issued" value="{}">
         <input type="hidden" name="token" value="{}">
         """,
-        decision,
+        commandId,
         issued,
-        sign(user, about, decision, issued));
+        sign(user, subject, commandId, issued));
   }
 
-  /** Returns whether a form was made here, for this person, about the same, and not long ago. */
-  boolean isOurs(ConsoleRequest request, String about) {
+  /** Whether the token was issued for this user and subject and has not expired. */
+  boolean isValid(ConsoleRequest request, String subject) {
     String issued = request.parameter("issued").orElse("");
-    String decision = request.parameter("decision").orElse("");
-    String expected = sign(request.user(), about, decision, issued);
+    String commandId = request.parameter("commandId").orElse("");
+    String expected = sign(request.user(), subject, commandId, issued);
     return MessageDigest.isEqual(
             expected.getBytes(StandardCharsets.UTF_8),
             request.parameter("token").orElse("").getBytes(StandardCharsets.UTF_8))
-        && Instant.ofEpochSecond(Long.parseLong(issued)).plus(LONGEST).isAfter(time.instant());
+        && Instant.ofEpochSecond(Long.parseLong(issued)).plus(MAX_AGE).isAfter(time.instant());
   }
 
-  private String sign(ConsoleUser user, String about, String decision, String issued) {
+  private String sign(ConsoleUser user, String subject, String commandId, String issued) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(secret, ALGORITHM));
-      for (String part : List.of(user.name(), about, decision, issued)) {
+      for (String part : List.of(user.name(), subject, commandId, issued)) {
         byte[] bytes = part.getBytes(StandardCharsets.UTF_8);
         mac.update((bytes.length + ":").getBytes(StandardCharsets.UTF_8));
         mac.update(bytes);
       }
       return Base64.getUrlEncoder().withoutPadding().encodeToString(mac.doFinal());
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("Every Java has " + ALGORITHM, e);
+      throw new IllegalStateException("The JVM does not support " + ALGORITHM, e);
     }
   }
 }

@@ -4,42 +4,38 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * Markup. The only ways to make it are templates of this package, into which every other value goes
- * escaped.
- */
+/** HTML built from templates that escape their arguments. */
 record Html(String markup) {
 
-  static final Html NOTHING = new Html("");
+  static final Html EMPTY = new Html("");
 
-  private static final String PLACE = "{}";
+  private static final String PLACEHOLDER = "{}";
 
   /**
-   * Fills a template: each {@code {}} takes the next value. Markup, and lists of it, go in as they
-   * are, an empty {@code Optional} as nothing, all else as text, which is also safe between the
-   * quotes of an attribute.
+   * Replaces each {@code {}} with the next value. {@code Html} values are inserted unchanged,
+   * iterables and optionals are flattened, and other values are escaped for use in text or quoted
+   * attributes.
    *
-   * @param template a constant of the program, never data
+   * @param template a constant; never user input
    */
   static Html of(String template, Object... values) {
     StringBuilder markup = new StringBuilder();
     int from = 0;
     for (Object value : values) {
-      int place = template.indexOf(PLACE, from);
-      if (place < 0) {
-        throw new IllegalArgumentException("More values than places: " + template);
+      int index = template.indexOf(PLACEHOLDER, from);
+      if (index < 0) {
+        throw new IllegalArgumentException("More values than placeholders: " + template);
       }
-      markup.append(template, from, place);
+      markup.append(template, from, index);
       append(markup, value);
-      from = place + PLACE.length();
+      from = index + PLACEHOLDER.length();
     }
-    if (template.indexOf(PLACE, from) >= 0) {
-      throw new IllegalArgumentException("More places than values: " + template);
+    if (template.indexOf(PLACEHOLDER, from) >= 0) {
+      throw new IllegalArgumentException("More placeholders than values: " + template);
     }
     return new Html(markup.append(template, from, template.length()).toString());
   }
 
-  /** Returns hidden fields of a form. */
   static List<Html> hidden(Map<String, String> fields) {
     return fields.entrySet().stream()
         .map(

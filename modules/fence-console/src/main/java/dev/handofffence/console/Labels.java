@@ -11,13 +11,13 @@ import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** States, reasons and times in words. */
+/** Display text for states, reasons and times. */
 final class Labels {
 
-  private static final DateTimeFormatter MOMENT =
+  private static final DateTimeFormatter TIMESTAMP =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  private static final int MANY = 1_000;
+  private static final int UNLIMITED_ATTEMPTS = 1_000;
   private static final int LONG_KEY = 36;
 
   private Labels() {}
@@ -39,7 +39,6 @@ final class Labels {
     return value.name().charAt(0) + lower(value).substring(1);
   }
 
-  /** Returns a count with its noun. */
   static String count(long number, String one, String many) {
     return count(number) + " " + (number == 1 ? one : many);
   }
@@ -48,25 +47,25 @@ final class Labels {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
-  /** Returns a key for a line of a table: what is in the middle of a long one is left out. */
+  /** Abbreviates the middle of a long key. */
   static String shortened(String key) {
     return key.length() <= LONG_KEY
         ? key
         : key.substring(0, LONG_KEY / 2) + "…" + key.substring(key.length() - LONG_KEY / 2);
   }
 
-  static Html moment(Instant moment) {
-    return Html.of("<time datetime=\"{}\">{} UTC</time>", moment, MOMENT.format(moment));
+  static Html timestamp(Instant timestamp) {
+    return Html.of("<time datetime=\"{}\">{} UTC</time>", timestamp, TIMESTAMP.format(timestamp));
   }
 
-  /** Returns how many attempts there were; most contracts bound their time and not their number. */
+  /** Formats the attempt count. Omits the maximum if it is effectively unlimited. */
   static String attempts(WorkView work) {
-    return work.maxAttempts() < MANY
+    return work.maxAttempts() < UNLIMITED_ATTEMPTS
         ? work.attempt() + " of " + work.maxAttempts()
         : String.valueOf(work.attempt());
   }
 
-  static String length(Duration time) {
+  static String duration(Duration time) {
     if (time.toDays() > 0) {
       return time.toDays() + " d " + time.toHoursPart() + " h";
     } else if (time.toHours() > 0) {
@@ -75,24 +74,24 @@ final class Labels {
     return time.toMinutes() > 0 ? time.toMinutes() + " min" : time.toSeconds() + " s";
   }
 
-  /** Says why a Work is where it is, and what has to happen. */
+  /** Explains the state of a job. */
   static String situation(WorkView work) {
     return switch (work.state()) {
       case READY ->
           work.attempt() == 0
-              ? "It waits for its first attempt."
-              : "An attempt did not succeed. The next one comes by itself.";
-      case LEASED -> "A worker is running it.";
+              ? "Waiting for the first attempt."
+              : "The last attempt did not succeed. A retry is scheduled.";
+      case LEASED -> "A worker is running the job.";
       case SUSPENDED ->
-          work.suspendReason().map(Labels::explanation).orElse("It waits for a decision.");
+          work.suspendReason().map(Labels::explanation).orElse("Waiting for an operator.");
       case SUCCEEDED -> "The effect happened.";
-      case FAILED -> "It gave up. Nothing was done at the provider.";
-      case CANCELED -> "It was cancelled. Nothing was done at the provider.";
+      case FAILED -> "The job failed without an effect.";
+      case CANCELED -> "The job was canceled without an effect.";
     };
   }
 
-  /** Says in short why a Work waits or has ended: the reason in words, a code as it is. */
-  static Html why(String code) {
+  /** Describes a suspend reason, or shows any other code verbatim. */
+  static Html reason(String code) {
     return Arrays.stream(SuspendReason.values())
         .filter(reason -> lower(reason).equals(code))
         .findAny()
@@ -102,64 +101,60 @@ final class Labels {
 
   private static String summary(SuspendReason reason) {
     return switch (reason) {
-      case AMBIGUOUS_OUTCOME -> "The provider's answer is missing, and no attempt is left";
-      case RECONCILIATION_REQUIRED ->
-          "The provider's answer is missing, the application asks for it";
-      case MANUAL_RESOLUTION -> "The provider's answer is missing, a person has to look";
-      case CONTRACT_UNAVAILABLE -> "No worker could read the payload";
+      case AMBIGUOUS_OUTCOME -> "Ambiguous outcome, no attempts left";
+      case RECONCILIATION_REQUIRED -> "Ambiguous outcome, awaiting reconciliation";
+      case MANUAL_RESOLUTION -> "Ambiguous outcome, manual resolution required";
+      case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
-      case EPOCH_CHANGED -> "Accepted before the epoch changed";
+      case EPOCH_CHANGED -> "Enqueued in an earlier epoch";
     };
   }
 
   static String explanation(SuspendReason reason) {
     return switch (reason) {
       case AMBIGUOUS_OUTCOME ->
-          "A call was made and its answer is missing, and no further attempt is allowed. Look at the"
-              + " provider, then say what you have seen.";
+          "The outcome is ambiguous and no further attempt is allowed. Check the provider, then"
+              + " record the outcome.";
       case RECONCILIATION_REQUIRED ->
-          "A call was made and its answer is missing. The application asks the provider; if that does"
-              + " not help, look there and say what you have seen.";
+          "The outcome is ambiguous. If no reconciler resolves it, check the provider, then"
+              + " record the outcome.";
       case MANUAL_RESOLUTION ->
-          "A call was made and its answer is missing. Only a person can find out what happened: look"
-              + " at the provider, then say what you have seen.";
+          "The outcome is ambiguous and must be resolved manually. Check the provider, then"
+              + " record the outcome.";
       case CONTRACT_UNAVAILABLE ->
-          "Ten times in a row a worker could not read the payload. Deploy a version that can, then run"
-              + " it.";
+          "Decoding the payload failed ten times. Deploy a compatible version, then retry.";
       case SCOPE_DISABLED ->
-          "Its scope was disabled. Settle what is in doubt, and cancel the rest.";
-      case EPOCH_CHANGED ->
-          "It was accepted before the last change of the epoch. Release it on the page Store.";
+          "The scope was disabled. Resolve the job if it is ambiguous; otherwise cancel it.";
+      case EPOCH_CHANGED -> "The job belongs to an earlier epoch. Release it on the Store page.";
     };
   }
 
   static String safety(ProviderSafety safety) {
     return switch (safety) {
-      case IDEMPOTENT -> "a second call does no harm";
-      case PROVIDER_KEYED -> "the provider knows the key and does nothing twice";
-      case RECONCILE_BEFORE_RETRY -> "the provider is asked before a second call";
-      case MANUAL_RESOLUTION -> "only a person can say whether a call arrived";
+      case IDEMPOTENT -> "Idempotent: calls are safe to repeat";
+      case PROVIDER_KEYED -> "Provider-keyed: the provider deduplicates calls";
+      case RECONCILE_BEFORE_RETRY -> "Reconcile before retry";
+      case MANUAL_RESOLUTION -> "Manual resolution";
     };
   }
 
-  /** Says what an entry of the history means. */
   static String event(String event) {
     return switch (event) {
-      case "enqueued" -> "Accepted";
-      case "claimed" -> "An attempt began and may call the provider";
+      case "enqueued" -> "Enqueued";
+      case "claimed" -> "Attempt started";
       case "succeeded", "applied" -> "The effect happened";
-      case "no_effect" -> "The attempt ended without an effect";
-      case "unresolved" -> "The attempt ended; whether it had an effect is not known";
+      case "no_effect" -> "Attempt finished without an effect";
+      case "unresolved" -> "Attempt finished with an ambiguous outcome";
       case "suspended" -> "Suspended";
       case "failed" -> "Failed";
-      case "canceled" -> "Cancelled";
-      case "retry" -> "Run again by decision";
-      case "release" -> "Released by decision";
+      case "canceled" -> "Canceled";
+      case "retry" -> "Retried by an operator";
+      case "release" -> "Released by an operator";
       case "cancel" -> "Cancellation requested";
-      case "resolve" -> "Settled by a person";
-      case "reconcile" -> "Settled by asking the provider";
-      case "disable_scope" -> "Its scope was disabled";
-      case "late_outcome" -> "A late report that changed nothing";
+      case "resolve" -> "Resolved by an operator";
+      case "reconcile" -> "Resolved by a reconciler";
+      case "disable_scope" -> "The scope was disabled";
+      case "late_outcome" -> "Late outcome, recorded but not applied";
       default -> event;
     };
   }

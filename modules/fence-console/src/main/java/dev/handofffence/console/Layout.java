@@ -3,27 +3,27 @@ package dev.handofffence.console;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The frame of all pages. */
+/** The page layout and shared components. */
 final class Layout {
 
-  private record Place(String path, String name) {}
+  private record Tab(String path, String name) {}
 
-  private static final List<Place> PLACES =
+  private static final List<Tab> TABS =
       List.of(
-          new Place("/", "Needs attention"),
-          new Place("/work", "Work"),
-          new Place("/contracts", "Contracts"),
-          new Place("/workers", "Workers"),
-          new Place("/store", "Store"));
+          new Tab("/", "Needs attention"),
+          new Tab("/work", "Jobs"),
+          new Tab("/contracts", "Contracts"),
+          new Tab("/workers", "Workers"),
+          new Tab("/store", "Store"));
 
   private Layout() {}
 
   /**
-   * Returns a page.
+   * Renders a page.
    *
-   * @param place its entry of the navigation
+   * @param tab the path of the active navigation tab
    */
-  static Html page(ConsoleRequest request, String place, String title, Html content) {
+  static Html page(ConsoleRequest request, String tab, String title, Html content) {
     String base = request.basePath();
     return Html.of(
         """
@@ -38,7 +38,7 @@ final class Layout {
         <link rel="icon" type="image/svg+xml" href="{}/icon.svg">
         </head>
         <body>
-        <a class="skip" href="#content">To the content</a>
+        <a class="skip" href="#content">Skip to content</a>
         <header>
         <a class="brand" href="{}/"><img src="{}/icon.svg" alt="" width="24" height="24">Handoff Fence</a>
         <nav aria-label="Pages">{}</nav>
@@ -56,46 +56,44 @@ final class Layout {
         base,
         base,
         base,
-        PLACES.stream().map(entry -> link(base, entry, place)).toList(),
+        TABS.stream().map(entry -> link(base, entry, tab)).toList(),
         request.path().equals("/work") && request.method().equals("GET")
-            ? Html.NOTHING
+            ? Html.EMPTY
             : search(base),
         request.user().name(),
         title,
         content);
   }
 
-  /** The page of the search has a longer form. */
+  /** The header search box, shown everywhere except on the search page. */
   private static Html search(String base) {
     return Html.of(
         """
         <form class="find" method="get" action="{}/work" role="search">
-        <input type="search" name="q" aria-label="Key or id" placeholder="order-4711" required>
+        <input type="search" name="q" aria-label="Key or ID" placeholder="order-4711" required>
         <button>Find</button></form>
         """,
         base);
   }
 
-  private static Html link(String base, Place entry, String place) {
+  private static Html link(String base, Tab entry, String tab) {
     return Html.of(
         "<a href=\"{}{}\"{}>{}</a>\n",
         base,
         entry.path(),
-        entry.path().equals(place) ? Html.of(" aria-current=\"page\"") : Html.NOTHING,
+        entry.path().equals(tab) ? Html.of(" aria-current=\"page\"") : Html.EMPTY,
         entry.name());
   }
 
-  /** Returns a message above the content. */
   static Html notice(String kind, Object text) {
     return Html.of("<p class=\"notice {}\" role=\"status\">{}</p>\n", kind, text);
   }
 
   /**
-   * Returns a table. On narrow screens each row becomes a block, in which every cell has the name
-   * of its column.
+   * Renders a table. On narrow screens, each row becomes a block of labeled cells.
    *
-   * @param caption what it is about, for those who hear it
-   * @param rows their cells, the first of which names the row
+   * @param caption the caption for screen readers
+   * @param rows the cells; the first of each row is its header
    */
   static Html table(String caption, List<String> columns, List<List<Object>> rows) {
     return Html.of(

@@ -2,22 +2,22 @@ package dev.handofffence.console;
 
 import dev.handofffence.Problem;
 
-/** Pages that only say why there is no other. */
+/** Error pages. */
 final class Messages {
 
   static final String STALE_FORM =
-      "This form is too old, or was not made for you. Open the page again and decide anew. If that goes"
-          + " on, the processes that serve the console need the same secret.";
+      "This form has expired or is invalid. Reload the page and try again. If the error persists,"
+          + " make sure that all console processes use the same secret.";
 
   private Messages() {}
 
   static ConsoleResponse of(ConsoleRequest request, int status, String text) {
     Html content =
         Html.of(
-            "{}<p><a href=\"{}/\">To the first page</a></p>",
+            "{}<p><a href=\"{}/\">Back to the home page</a></p>",
             Layout.notice("bad", text),
             request.basePath());
-    return ConsoleResponse.page(status, Layout.page(request, "", "Not possible", content));
+    return ConsoleResponse.page(status, Layout.page(request, "", "Request failed", content));
   }
 
   static int status(Problem problem) {

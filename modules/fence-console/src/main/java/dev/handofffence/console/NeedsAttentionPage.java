@@ -8,58 +8,58 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The first page: what will not go on by itself. */
+/** The home page: suspended, failed, retrying and overdue jobs, and lost or draining workers. */
 final class NeedsAttentionPage {
 
-  private static final Duration LATE = Duration.ofMinutes(5);
+  private static final Duration OVERDUE_AFTER = Duration.ofMinutes(5);
 
-  private static final List<String> COLUMNS = List.of("Contract", "Why", "Work", "Oldest");
+  private static final List<String> COLUMNS = List.of("Contract", "Reason", "Jobs", "Oldest");
 
-  private final PageContext desk;
+  private final PageContext context;
 
-  NeedsAttentionPage(PageContext desk) {
-    this.desk = desk;
+  NeedsAttentionPage(PageContext context) {
+    this.context = context;
   }
 
   ConsoleResponse show() {
-    List<WorkCount> counts = desk.operator().counts();
+    List<WorkCount> counts = context.operator().counts();
     List<Html> parts = new ArrayList<>();
     add(
         parts,
-        "Waits for a decision",
-        "These Works stay where they are until a person or a reconciler says what happened.",
+        "Suspended",
+        "These jobs are waiting for an operator or a reconciler.",
         counts,
         count -> count.state() == WorkState.SUSPENDED);
     add(
         parts,
-        "Gave up",
+        "Failed",
         Html.of(
-            "No effect happened. When the cause is gone, run"
-                + " <a href=\"{}?state=failed&amp;since=hour\">those of the last hour</a> again.",
-            desk.path("/work")),
+            "These jobs had no effect. Fix the cause, then retry the"
+                + " <a href=\"{}?state=failed&amp;since=hour\">failures of the last hour</a>.",
+            context.path("/work")),
         counts,
         count -> count.state() == WorkState.FAILED);
     add(
         parts,
-        "Fails and is tried again",
-        "The codes are those of the last attempts.",
+        "Retrying",
+        "Grouped by the code of the last attempt.",
         counts,
         count -> count.state() == WorkState.READY && count.code().isPresent());
     add(
         parts,
         "Overdue",
-        "No worker has taken them for five minutes: there are too few, or none has the contract.",
+        "Due for over five minutes. Workers are saturated, or none handles the contract.",
         counts,
         count -> isLate(count) && count.code().isEmpty());
     workers(parts);
     if (parts.isEmpty()) {
-      parts.add(Layout.notice("good", "Nothing needs you. All Work goes on by itself."));
+      parts.add(Layout.notice("good", "Nothing needs attention."));
     }
-    return desk.page("/", "Needs attention", Html.of("{}", parts));
+    return context.page("/", "Needs attention", Html.of("{}", parts));
   }
 
   private static boolean isLate(WorkCount count) {
-    return count.state() == WorkState.READY && count.age().compareTo(LATE) > 0;
+    return count.state() == WorkState.READY && count.age().compareTo(OVERDUE_AFTER) > 0;
   }
 
   private void add(
@@ -67,18 +67,18 @@ final class NeedsAttentionPage {
       String title,
       Object explanation,
       List<WorkCount> counts,
-      Predicate<WorkCount> which) {
-    List<WorkCount> those = counts.stream().filter(which).toList();
-    if (!those.isEmpty()) {
+      Predicate<WorkCount> filter) {
+    List<WorkCount> matching = counts.stream().filter(filter).toList();
+    if (!matching.isEmpty()) {
       parts.add(
           Html.of(
               "<section><h2>{} {}</h2><p>{}</p>{}</section>\n",
               title,
               Labels.pill(
-                  Labels.lower(those.get(0).state()),
-                  Labels.count(those.stream().mapToLong(WorkCount::count).sum())),
+                  Labels.lower(matching.get(0).state()),
+                  Labels.count(matching.stream().mapToLong(WorkCount::count).sum())),
               explanation,
-              Layout.table(title, COLUMNS, those.stream().map(this::row).toList())));
+              Layout.table(title, COLUMNS, matching.stream().map(this::row).toList())));
     }
   }
 
@@ -86,18 +86,18 @@ final class NeedsAttentionPage {
     String code = count.code().orElse("");
     return List.of(
         count.contract(),
-        code.isEmpty() ? "no attempt yet" : Labels.why(code),
+        code.isEmpty() ? "no attempt yet" : Labels.reason(code),
         Html.of(
             "<a href=\"{}?{}\">{}</a>",
-            desk.path("/work"),
+            context.path("/work"),
             Selection.of(count.contract(), count.state(), code).query(),
-            Labels.count(count.count(), "Work", "Works")),
-        Labels.length(count.age()));
+            Labels.count(count.count(), "job", "jobs")),
+        Labels.duration(count.age()));
   }
 
   private void workers(List<Html> parts) {
     List<List<Object>> rows =
-        desk.operator().workers().stream()
+        context.operator().workers().stream()
             .filter(worker -> worker.stoppedAt().isEmpty())
             .filter(worker -> WorkersPage.isLost(worker) || worker.drainRequestedAt().isPresent())
             .map(NeedsAttentionPage::worker)
@@ -105,15 +105,15 @@ final class NeedsAttentionPage {
     if (!rows.isEmpty()) {
       parts.add(
           Html.of(
-              "<section><h2>Workers</h2><p>Others take over what a lost worker had, when its leases"
-                  + " have ended.</p>{}<p><a href=\"{}\">All workers</a></p></section>\n",
-              Layout.table("Workers", List.of("Worker", "State", "Silent for"), rows),
-              desk.path("/workers")));
+              "<section><h2>Workers</h2><p>The jobs of a lost worker are recovered when their"
+                  + " leases expire.</p>{}<p><a href=\"{}\">All workers</a></p></section>\n",
+              Layout.table("Workers", List.of("Worker", "State", "Heartbeat age"), rows),
+              context.path("/workers")));
     }
   }
 
   private static List<Object> worker(WorkerView worker) {
     return List.of(
-        worker.displayName(), WorkersPage.pill(worker), Labels.length(worker.sinceHeartbeat()));
+        worker.displayName(), WorkersPage.pill(worker), Labels.duration(worker.sinceHeartbeat()));
   }
 }

@@ -8,53 +8,53 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Finds Work by what people know of it. */
+/** The job search. */
 final class SearchPage {
 
-  /** Each Work that is listed costs the database some twenty pages. */
-  private static final int FIRST = 25;
+  /** Kept small because each listed job reads about 20 database pages. */
+  private static final int DEFAULT_LIMIT = 25;
 
-  private static final int MOST = 1_000;
+  private static final int MAX_LIMIT = 1_000;
   private static final String MORE = "more";
 
   private static final List<String> COLUMNS =
-      List.of("Key", "Scope", "Contract", "State", "Why", "Attempt", "Changed");
+      List.of("Key", "Scope", "Contract", "State", "Reason", "Attempt", "Changed");
 
-  private final PageContext desk;
+  private final PageContext context;
   private final Selection selection;
   private final int limit;
 
-  SearchPage(PageContext desk) {
-    this.desk = desk;
-    this.selection = Selection.of(desk.request());
-    this.limit = desk.request().parameter(MORE).isPresent() ? MOST : FIRST;
+  SearchPage(PageContext context) {
+    this.context = context;
+    this.selection = Selection.of(context.request());
+    this.limit = context.request().parameter(MORE).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
   }
 
   ConsoleResponse show() {
     List<WorkView> found;
     try {
-      found = desk.operator().list(selection.filter(desk.operator()), limit);
+      found = context.operator().list(selection.filter(context.operator()), limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
         throw e;
       }
-      return desk.page(
+      return context.page(
           400,
           "/work",
-          "Work",
-          Html.of("{}{}", form(), Layout.notice("bad", "Nothing can have such a key or scope.")));
+          "Jobs",
+          Html.of("{}{}", form(), Layout.notice("bad", String.valueOf(e.getMessage()))));
     }
     if (found.size() == 1 && !selection.get(Selection.KEY).isEmpty()) {
-      return ConsoleResponse.redirect(desk.path(WorkPage.PATH + found.get(0).workId()));
+      return ConsoleResponse.redirect(context.path(WorkPage.PATH + found.get(0).workId()));
     }
-    return desk.page("/work", "Work", Html.of("{}{}", form(), results(found)));
+    return context.page("/work", "Jobs", Html.of("{}{}", form(), results(found)));
   }
 
   private Html form() {
     return Html.of(
         """
         <form class="search" method="get" action="{}" role="search">
-        <label class="wide">Key or id<input type="search" name="q" value="{}" placeholder="order-4711"></label>
+        <label class="wide">Key or ID<input type="search" name="q" value="{}" placeholder="order-4711"></label>
         <label>Scope<input name="scope" value="{}"></label>
         <label>Contract<input name="contract" value="{}"></label>
         <label>State<select name="state">{}</select></label>
@@ -63,7 +63,7 @@ final class SearchPage {
         <button>Find</button>
         </form>
         """,
-        desk.path("/work"),
+        context.path("/work"),
         selection.get(Selection.KEY),
         selection.get(Selection.SCOPE),
         selection.get(Selection.CONTRACT),
@@ -80,39 +80,40 @@ final class SearchPage {
                 Html.of(
                     "<option value=\"{}\"{}>{}</option>",
                     value,
-                    value.equals(chosen) ? Html.of(" selected") : Html.NOTHING,
+                    value.equals(chosen) ? Html.of(" selected") : Html.EMPTY,
                     value.isEmpty() ? any : name.equals(Selection.SINCE) ? "last " + value : value))
         .toList();
   }
 
   private Html results(List<WorkView> found) {
     if (found.isEmpty()) {
-      return Layout.notice("plain", "No Work matches.");
+      return Layout.notice("plain", "No jobs match.");
     }
-    boolean mayDecide = desk.mayDecide() && !selection.isEmpty();
+    boolean canOperate = context.canOperate() && !selection.isEmpty();
     return Html.of(
         "<p>{}{}</p>{}{}",
         number(found.size()),
-        mayDecide ? Html.of(". <a href=\"#decide\">Decide about all that match</a>") : ".",
-        Layout.table("Work", COLUMNS, found.stream().map(this::row).toList()),
-        mayDecide ? new BulkActionPage(desk).form() : Html.NOTHING);
+        canOperate ? Html.of(". <a href=\"#actions\">Apply an action to all matches</a>") : ".",
+        Layout.table("Jobs", COLUMNS, found.stream().map(this::row).toList()),
+        canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
 
   private Html number(int found) {
     if (found < limit) {
-      return Html.of("{}", Labels.count(found, "Work matches", "Works match"));
-    } else if (limit == MOST) {
-      return Html.of("The last {} that match", MOST);
+      return Html.of("{}", Labels.count(found, "job matches", "jobs match"));
+    } else if (limit == MAX_LIMIT) {
+      return Html.of("The newest {} matches", MAX_LIMIT);
     }
-    String all = desk.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
-    return Html.of("The last {} that match (<a href=\"{}\">show up to {}</a>)", FIRST, all, MOST);
+    String all = context.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
+    return Html.of(
+        "The newest {} matches (<a href=\"{}\">show up to {}</a>)", DEFAULT_LIMIT, all, MAX_LIMIT);
   }
 
   private List<Object> row(WorkView work) {
     return List.of(
         Html.of(
             "<a href=\"{}\">{}</a>",
-            desk.path(WorkPage.PATH + work.workId()),
+            context.path(WorkPage.PATH + work.workId()),
             Labels.shortened(work.key())),
         work.scope(),
         work.contractName(),
@@ -120,9 +121,9 @@ final class SearchPage {
         work.suspendReason()
             .map(Labels::lower)
             .or(work::code)
-            .map(Labels::why)
-            .orElse(Html.NOTHING),
+            .map(Labels::reason)
+            .orElse(Html.EMPTY),
         Labels.attempts(work),
-        Labels.moment(work.changedAt()));
+        Labels.timestamp(work.changedAt()));
   }
 }

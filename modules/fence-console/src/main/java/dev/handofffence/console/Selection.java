@@ -1,5 +1,7 @@
 package dev.handofffence.console;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -15,7 +17,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Conditions of the search, by the names of its fields. Without those that are empty. */
+/** The non-empty search criteria, by form field name. */
 record Selection(Map<String, String> fields) {
 
   static final String KEY = "q";
@@ -27,10 +29,9 @@ record Selection(Map<String, String> fields) {
 
   static final Map<String, Duration> TIMES = times();
 
-  /** Labels of the fields on the pages. */
   private static final Map<String, String> LABELS =
       Map.of(
-          KEY, "Key or id",
+          KEY, "Key or ID",
           SCOPE, "Scope",
           STATE, "State",
           CONTRACT, "Contract",
@@ -55,7 +56,6 @@ record Selection(Map<String, String> fields) {
     return new Selection(fields);
   }
 
-  /** Returns the selection of one group of a count. */
   static Selection of(String contract, WorkState state, String code) {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put(CONTRACT, contract);
@@ -74,7 +74,7 @@ record Selection(Map<String, String> fields) {
     return fields.isEmpty();
   }
 
-  /** Returns the fields as a query; also what the token of a form is about. */
+  /** Returns the query string, which is also the subject of the bulk form's token. */
   String query() {
     return fields.entrySet().stream()
         .map(
@@ -83,7 +83,6 @@ record Selection(Map<String, String> fields) {
         .collect(Collectors.joining("&"));
   }
 
-  /** Returns the fields as entries of a list, for people. */
   List<Html> described() {
     List<Html> described = new ArrayList<>();
     fields.forEach(
@@ -100,7 +99,9 @@ record Selection(Map<String, String> fields) {
     return Html.hidden(fields);
   }
 
-  /** Returns the filter. A key may look like an id: it is one when there is such a Work. */
+  /**
+   * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
+   */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
     for (var field : fields.entrySet()) {
@@ -111,9 +112,7 @@ record Selection(Map<String, String> fields) {
             case STATE -> filter.withState(state(value));
             case CONTRACT -> filter.withContract(value);
             case CODE -> filter.withCode(value);
-            case SINCE ->
-                filter.changedSince(
-                    Instant.now().minus(TIMES.getOrDefault(value, Duration.ofDays(1))));
+            case SINCE -> filter.changedSince(Instant.now().minus(period(value)));
             default -> byKeyOrId(operator, filter, value);
           };
     }
@@ -126,7 +125,16 @@ record Selection(Map<String, String> fields) {
         return state;
       }
     }
-    return WorkState.SUSPENDED;
+    throw new FenceException(
+        Problem.INVALID_REQUEST, "state must be one of " + List.of(WorkState.values()));
+  }
+
+  private static Duration period(String value) {
+    Duration period = TIMES.get(value);
+    if (period == null) {
+      throw new FenceException(Problem.INVALID_REQUEST, "since must be one of " + TIMES.keySet());
+    }
+    return period;
   }
 
   private static WorkFilter byKeyOrId(WorkOperator operator, WorkFilter filter, String value) {
@@ -136,7 +144,7 @@ record Selection(Map<String, String> fields) {
         return filter.withId(id);
       }
     } catch (IllegalArgumentException e) {
-      // A key that is no id.
+      // Not a UUID, so it is a key.
     }
     return filter.withKey(value);
   }

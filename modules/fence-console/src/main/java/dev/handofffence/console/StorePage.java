@@ -9,50 +9,50 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The store itself: what the doctor finds, its epoch, and Work that waits since the last one. */
+/** Shows diagnostics and the active epoch, and releases jobs after a rotation. */
 final class StorePage {
 
   private static final Duration OLD_TRANSACTION = Duration.ofMinutes(1);
   private static final String RELEASE = "release";
 
-  private final PageContext desk;
+  private final PageContext context;
 
-  StorePage(PageContext desk) {
-    this.desk = desk;
+  StorePage(PageContext context) {
+    this.context = context;
   }
 
   ConsoleResponse show() {
-    return show(Html.NOTHING);
+    return show(Html.EMPTY);
   }
 
   private ConsoleResponse show(Html notice) {
-    List<Finding> findings = desk.store().diagnose(OLD_TRANSACTION);
+    List<Finding> findings = context.store().diagnose(OLD_TRANSACTION);
     long waiting =
-        desk.operator().counts().stream()
+        context.operator().counts().stream()
             .filter(count -> count.code().equals(Optional.of("epoch_changed")))
             .mapToLong(WorkCount::count)
             .sum();
-    return desk.page(
+    return context.page(
         "/store",
         "Store",
         Html.of(
             """
-            {}{}<section><h2>What the doctor finds</h2>{}</section>
+            {}{}<section><h2>Diagnostics</h2>{}</section>
             <section id="restored"><h2>After a restore from a backup</h2>
-            <p>Lock out every worker that was started before. This needs the owner's login:</p>
+            <p>Rotate the epoch to lock out old processes. Run this as the schema owner:</p>
             <pre>fence epoch rotate --reason "restored the backup"</pre>
-            <p>Work that was accepted before then waits until you release it on this page.</p></section>
+            <p>Unfinished jobs are then suspended until you release them on this page.</p></section>
             <section><h2>Identity</h2><dl><dt>Store</dt><dd>{}</dd><dt>Active epoch</dt><dd>{}</dd></dl></section>
             """,
             notice,
-            waiting > 0 ? release(waiting) : Html.NOTHING,
+            waiting > 0 ? release(waiting) : Html.EMPTY,
             findings.isEmpty()
-                ? Html.of("<p>Nothing is wrong, as far as this login can see.</p>")
+                ? Html.of("<p>No problems found with the privileges of this role.</p>")
                 : Html.of(
                     "<ul class=\"findings\">{}</ul>",
                     findings.stream().map(StorePage::finding).toList()),
-            desk.store().storeId(),
-            desk.store().epoch().map(UUID::toString).orElse("none")));
+            context.store().storeId(),
+            context.store().epoch().map(UUID::toString).orElse("none")));
   }
 
   private static Html finding(Finding finding) {
@@ -61,43 +61,41 @@ final class StorePage {
 
   private Html release(long waiting) {
     Html form =
-        desk.mayDecide()
+        context.canOperate()
             ? Html.of(
                 """
-                <form class="decide" method="post" action="{}">{}
+                <form class="actions" method="post" action="{}">{}
                 <fieldset><legend>Was the database restored from a backup, or may it have lost commits?</legend>
                 <label class="choice"><input type="radio" name="restored" value="yes" required>
-                <strong>Yes</strong><span>What may be repeated runs. All other Work waits for evidence, since its
-                effect may have happened and be forgotten.</span></label>
+                <strong>Yes</strong><span>Only jobs that are safe to repeat run. The others must be resolved first.</span></label>
                 <label class="choice"><input type="radio" name="restored" value="no" required>
-                <strong>No</strong><span>Everything goes on where it was.</span></label></fieldset>
-                <label>Why<input name="reason" required maxlength="2000"></label>
+                <strong>No</strong><span>All jobs continue from their recorded state.</span></label></fieldset>
+                <label>Reason<input name="reason" required maxlength="2000"></label>
                 <button class="strong">Release</button></form>
                 """,
-                desk.path("/store"),
-                desk.token(RELEASE))
-            : Html.NOTHING;
+                context.path("/store"),
+                context.token(RELEASE))
+            : Html.EMPTY;
     return Html.of(
-        "<section><h2>Work that waits since the last change of the epoch</h2><p>{}.</p>{}</section>",
-        Labels.count(waiting, "Work", "Works"),
+        "<section><h2>Jobs of earlier epochs</h2><p>{}.</p>{}</section>",
+        Labels.count(waiting, "job", "jobs"),
         form);
   }
 
   ConsoleResponse release() {
-    ConsoleRequest request = desk.request();
+    ConsoleRequest request = context.request();
     Optional<String> restored = request.parameter("restored");
-    if (restored.isEmpty() || !desk.tokens().isOurs(request, RELEASE)) {
+    if (restored.isEmpty() || !context.tokens().isValid(request, RELEASE)) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
-    CommandResult decided =
+    CommandResult outcome =
         restored.get().equals("no")
-            ? desk.operator().releaseAfterRotation(WorkFilter.all(), desk.decision())
-            : desk.operator().releaseAfterRestore(WorkFilter.all(), desk.decision());
+            ? context.operator().releaseAfterRotation(WorkFilter.all(), context.audit())
+            : context.operator().releaseAfterRestore(WorkFilter.all(), context.audit());
     return show(
         Html.of(
             "{}{}",
-            Layout.notice(
-                "good", Labels.count(decided.changed(), "Work released", "Works released")),
-            BulkActionPage.refused(decided)));
+            Layout.notice("good", Labels.count(outcome.changed(), "job released", "jobs released")),
+            BulkActionPage.refused(outcome)));
   }
 }

@@ -20,37 +20,37 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
-/** One Work: what happened to it, what may be done now, and what follows from that. */
+/** Shows one job with its history and available actions. */
 final class WorkPage {
 
   static final String PATH = "/work/";
 
-  private static final int MOST_BYTES_IN_HEX = 512;
+  private static final int MAX_HEX_BYTES = 512;
 
-  /** Objections to what makes no sense for a Work in its state: not worth a line. */
-  private static final Set<Problem> NEVER =
+  /** Actions refused for these reasons are hidden instead of disabled. */
+  private static final Set<Problem> NOT_APPLICABLE =
       Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL);
 
-  private final PageContext desk;
+  private final PageContext context;
 
-  WorkPage(PageContext desk) {
-    this.desk = desk;
+  WorkPage(PageContext context) {
+    this.context = context;
   }
 
   ConsoleResponse show() {
     return show(
         200,
-        desk.request().parameter("done").isPresent()
-            ? Layout.notice("good", "Your decision is recorded.")
-            : Html.NOTHING);
+        context.request().parameter("done").isPresent()
+            ? Layout.notice("good", "Action applied.")
+            : Html.EMPTY);
   }
 
   private Optional<WorkDetails> find() {
     try {
-      UUID id = UUID.fromString(desk.request().path().substring(PATH.length()));
-      return desk.operator().list(WorkFilter.byId(id), 1).stream()
+      UUID id = UUID.fromString(context.request().path().substring(PATH.length()));
+      return context.operator().list(WorkFilter.byId(id), 1).stream()
           .findAny()
-          .map(desk.operator()::details);
+          .map(context.operator()::details);
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
@@ -59,7 +59,7 @@ final class WorkPage {
   private ConsoleResponse show(int status, Html notice) {
     Optional<WorkDetails> found = find();
     if (found.isEmpty()) {
-      return Messages.of(desk.request(), 404, "There is no such Work, or it was removed.");
+      return Messages.of(context.request(), 404, "Job not found. It may have been purged.");
     }
     WorkView work = found.get().work();
     Html content =
@@ -67,7 +67,7 @@ final class WorkPage {
             """
             {}<p class="situation">{} {}</p>
             <div class="columns">
-            <section><h2>What happened</h2>{}</section>
+            <section><h2>History</h2>{}</section>
             {}<section><h2>Details</h2>{}</section>
             {}</div>
             """,
@@ -78,7 +78,7 @@ final class WorkPage {
             choices(work),
             facts(work),
             content(work));
-    return desk.page(status, "/work", work.key(), content);
+    return context.page(status, "/work", work.key(), content);
   }
 
   private static Html timeline(WorkDetails details) {
@@ -88,161 +88,159 @@ final class WorkPage {
           Html.of(
               "<li class=\"{}\">{}<strong>{}</strong>{}</li>\n",
               entry.event(),
-              Labels.moment(entry.recordedAt()),
+              Labels.timestamp(entry.recordedAt()),
               Labels.event(entry.event()),
-              why(entry)));
+              reason(entry)));
     }
     return Html.of("<ol class=\"timeline\">\n{}</ol>", entries);
   }
 
-  /** The reason of a suspension is one of the library's; those of people have an actor. */
-  private static Html why(WorkHistoryEntry entry) {
+  /** Entries with an actor have a free-text reason. Other entries have a code. */
+  private static Html reason(WorkHistoryEntry entry) {
     return entry
         .actor()
         .map(actor -> Html.of("{}: {}", actor, entry.reason().orElse("")))
-        .or(() -> entry.reason().or(entry::code).map(Labels::why))
-        .map(why -> Html.of("<span class=\"why\">{}</span>", why))
-        .orElse(Html.NOTHING);
+        .or(() -> entry.reason().or(entry::code).map(Labels::reason))
+        .map(reason -> Html.of("<span class=\"why\">{}</span>", reason))
+        .orElse(Html.EMPTY);
   }
 
   private Html choices(WorkView work) {
     List<Html> choices = new ArrayList<>();
     boolean isAnyPossible = false;
     for (Action action : Action.values()) {
-      Optional<Problem> objection = objection(action, work);
-      isAnyPossible |= objection.isEmpty();
-      if (!objection.map(NEVER::contains).orElse(false)) {
-        choices.add(choice(action, work, objection));
+      Optional<Problem> refusal = refusal(action, work);
+      isAnyPossible |= refusal.isEmpty();
+      if (!refusal.map(NOT_APPLICABLE::contains).orElse(false)) {
+        choices.add(choice(action, work, refusal));
       }
     }
     if (!isAnyPossible) {
-      return Html.NOTHING;
+      return Html.EMPTY;
     }
     return Html.of(
-        "<section><h2>What you can do</h2>{}</section>\n",
-        desk.mayDecide()
+        "<section><h2>Actions</h2>{}</section>\n",
+        context.canOperate()
             ? form(work, choices)
-            : Html.of(
-                "<ul class=\"choices\">{}</ul><p>You may look, and not decide.</p>", choices));
+            : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
   }
 
   private Html form(WorkView work, List<Html> choices) {
     return Html.of(
         """
-        <form class="decide" method="post" action="{}">
+        <form class="actions" method="post" action="{}">
         {}<input type="hidden" name="revision" value="{}">
-        <fieldset><legend class="heard">Choose one</legend>
+        <fieldset><legend class="sr-only">Choose one</legend>
         {}</fieldset>
-        {}<label>Why<input name="reason" value="{}" required maxlength="2000"></label>
-        <button class="strong">Decide</button>
+        {}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
+        <button class="strong">Apply</button>
         </form>
         """,
-        desk.path(PATH + work.workId()),
-        desk.token(about(work.workId().toString(), String.valueOf(work.revision()))),
+        context.path(PATH + work.workId()),
+        context.token(subject(work.workId().toString(), String.valueOf(work.revision()))),
         work.revision(),
         choices,
-        answer(work.resultFormat()),
-        typed("reason"));
+        resultField(work.resultFormat()),
+        submitted("reason"));
   }
 
-  /** Stylesheets show it only when the effect happened. */
-  private Html answer(String format) {
+  /** CSS shows this field only while "The effect happened" is selected. */
+  private Html resultField(String format) {
     return format.equals("none")
-        ? Html.NOTHING
+        ? Html.EMPTY
         : Html.of(
-            "<label class=\"answer\">What the provider answered{}<input name=\"result\" value=\"{}\"></label>\n",
+            "<label class=\"result\">Provider result{}<input name=\"result\" value=\"{}\"></label>\n",
             format.equals("json") ? " (JSON)" : "",
-            typed("result"));
+            submitted("result"));
   }
 
-  /** Keeps the choice of a form that was refused, unless the Work has changed. */
+  /** Preserves the selected action of a rejected form, unless the job has changed. */
   private boolean isChosen(Action action, WorkView work) {
-    return typed("action").equals(action.value())
-        && typed("revision").equals(String.valueOf(work.revision()));
+    return submitted("action").equals(action.value())
+        && submitted("revision").equals(String.valueOf(work.revision()));
   }
 
-  /** Keeps what was typed into a form that was refused. */
-  private String typed(String field) {
-    ConsoleRequest request = desk.request();
+  /** Preserves the input of a rejected form. */
+  private String submitted(String field) {
+    ConsoleRequest request = context.request();
     return request.method().equals("POST") ? request.parameter(field).orElse("") : "";
   }
 
-  /** Asks the store, whose rules decide. */
-  private Optional<Problem> objection(Action action, WorkView work) {
+  /** Checks the action's preconditions with a dry run. */
+  private Optional<Problem> refusal(Action action, WorkView work) {
     WorkFilter one = WorkFilter.byId(work.workId()).withScope(work.scope());
-    String result = work.resultFormat().equals("none") ? null : "0"; // fits texts and JSON
-    CommandResult decided =
-        action.carryOut(desk.operator().dryRun(), one, result, AuditInfo.reason("-").actor("-"));
-    return decided.refused().keySet().stream().findAny();
+    String result = work.resultFormat().equals("none") ? null : "0"; // valid as text and JSON
+    CommandResult outcome =
+        action.execute(context.operator().dryRun(), one, result, AuditInfo.reason("-").actor("-"));
+    return outcome.refused().keySet().stream().findAny();
   }
 
-  private Html choice(Action action, WorkView work, Optional<Problem> objection) {
-    if (!desk.mayDecide()) {
-      return objection.isPresent()
-          ? Html.NOTHING
+  private Html choice(Action action, WorkView work, Optional<Problem> refusal) {
+    if (!context.canOperate()) {
+      return refusal.isPresent()
+          ? Html.EMPTY
           : Html.of(
               "<li><strong>{}</strong><span>{}</span></li>\n",
-              action.aboutOne(),
+              action.label(),
               action.consequence(work));
     }
     return Html.of(
         "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\" required{}>"
             + " <strong>{}</strong><span>{}</span></label>\n",
         action.value(),
-        objection.isPresent()
+        refusal.isPresent()
             ? Html.of(" disabled")
-            : isChosen(action, work) ? Html.of(" checked") : Html.NOTHING,
-        action.aboutOne(),
-        objection.map(WorkPage::reason).orElseGet(() -> action.consequence(work)));
+            : isChosen(action, work) ? Html.of(" checked") : Html.EMPTY,
+        action.label(),
+        refusal.map(WorkPage::reason).orElseGet(() -> action.consequence(work)));
   }
 
   private static String reason(Problem problem) {
     return switch (problem) {
-      case EVIDENCE_REQUIRED ->
-          "Not now: first say whether the effect of the earlier call happened.";
-      default -> "Not now: " + problem.message();
+      case EVIDENCE_REQUIRED -> "Unavailable until the ambiguous outcome is resolved.";
+      default -> "Unavailable: " + problem.message();
     };
   }
 
-  private static String about(String work, String revision) {
+  private static String subject(String work, String revision) {
     return "work " + work + " " + revision;
   }
 
-  ConsoleResponse decide() {
-    ConsoleRequest request = desk.request();
+  ConsoleResponse submit() {
+    ConsoleRequest request = context.request();
     String id = request.path().substring(PATH.length());
     String revision = request.parameter("revision").orElse("");
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
-    if (!desk.tokens().isOurs(request, about(id, revision)) || action.isEmpty()) {
+    if (!context.tokens().isValid(request, subject(id, revision)) || action.isEmpty()) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
-    WorkOperator operator = desk.operator();
-    CommandResult decided =
+    WorkOperator operator = context.operator();
+    CommandResult outcome =
         action
             .get()
-            .carryOut(
+            .execute(
                 operator,
                 WorkFilter.byId(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
                 request.parameter("result").orElse(null),
-                desk.decision());
-    if (decided.changed() == 1) {
-      return ConsoleResponse.redirect(desk.path(PATH + id) + "?done=1");
+                context.audit());
+    if (outcome.changed() == 1) {
+      return ConsoleResponse.redirect(context.path(PATH + id) + "?done=1");
     }
-    return show(409, Layout.notice("bad", refusal(action.get(), decided.refused())));
+    return show(409, Layout.notice("bad", refusal(action.get(), outcome.refused())));
   }
 
   private static String refusal(Action action, Map<Problem, Long> refused) {
     if (action == Action.APPLIED && refused.containsKey(Problem.EVIDENCE_REQUIRED)) {
-      return "Nothing was done: say what the provider answered, in the form in which the contract stores results.";
+      return "Not applied: enter the provider result in the contract's result format.";
     }
     if (refused.containsKey(Problem.REVISION_CONFLICT)
         || refused.containsKey(Problem.WORK_TERMINAL)) {
-      return "Nothing was done: the Work has changed since you opened the page. This is how it is now.";
+      return "Not applied: the job has changed since you opened the page. Review its current state.";
     }
     return refused.keySet().stream()
         .findAny()
-        .map(problem -> "Nothing was done. " + problem.message() + " " + problem.fix())
-        .orElse("Nothing was done: there is no such Work any more.");
+        .map(problem -> "Not applied. " + problem.message() + " " + problem.fix())
+        .orElse("Not applied: the job no longer exists.");
   }
 
   private static Html facts(WorkView work) {
@@ -250,13 +248,14 @@ final class WorkPage {
     add(facts, "Key", work.key());
     add(facts, "Scope", work.scope());
     add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
-    add(facts, "Id, and the provider's key", work.workId());
+    add(facts, "ID (provider key)", work.workId());
     add(facts, "Attempts", Labels.attempts(work));
-    add(facts, "Repeating it", Labels.safety(work.providerSafety()));
-    work.dueAt().ifPresent(due -> add(facts, "Next attempt", Labels.moment(due)));
-    work.deadline().ifPresent(deadline -> add(facts, "Deadline", Labels.moment(deadline)));
+    add(facts, "Provider safety", Labels.safety(work.providerSafety()));
+    work.dueAt().ifPresent(due -> add(facts, "Next attempt", Labels.timestamp(due)));
+    work.deadline().ifPresent(deadline -> add(facts, "Deadline", Labels.timestamp(deadline)));
     work.cancelRequestedAt()
-        .ifPresent(asked -> add(facts, "Cancellation requested", Labels.moment(asked)));
+        .ifPresent(
+            requestedAt -> add(facts, "Cancellation requested", Labels.timestamp(requestedAt)));
     add(facts, "Revision", work.revision());
     return Html.of("<dl>{}</dl>", facts);
   }
@@ -266,32 +265,32 @@ final class WorkPage {
   }
 
   private Html content(WorkView work) {
-    if (!desk.request().user().may(Permission.READ_PAYLOADS)) {
-      return Html.NOTHING;
+    if (!context.request().user().has(Permission.READ_PAYLOADS)) {
+      return Html.EMPTY;
     }
-    Optional<WorkContent> found = desk.operator().content(work);
+    Optional<WorkContent> found = context.operator().content(work);
     if (found.isEmpty()) {
-      return Html.NOTHING;
+      return Html.EMPTY;
     }
     WorkContent content = found.get();
     List<Html> headers = new ArrayList<>();
     content.headers().forEach((name, value) -> add(headers, name, value));
     return Html.of(
-        "<section><h2>Payload</h2><details><summary>Show it</summary>{}{}{}</details></section>",
+        "<section><h2>Payload</h2><details><summary>Show payload</summary>{}{}{}</details></section>",
         text(content.payloadFormat(), content.payload()),
         content
             .result()
             .map(result -> Html.of("<h3>Result</h3>{}", text(content.resultFormat(), result))),
-        headers.isEmpty() ? Html.NOTHING : Html.of("<h3>Headers</h3><dl>{}</dl>", headers));
+        headers.isEmpty() ? Html.EMPTY : Html.of("<h3>Headers</h3><dl>{}</dl>", headers));
   }
 
   private static Html text(String format, byte[] bytes) {
     if (format.equals("json") || format.equals("text")) {
       return Html.of("<pre>{}</pre>", new String(bytes, StandardCharsets.UTF_8));
     }
-    byte[] first = Arrays.copyOf(bytes, Math.min(bytes.length, MOST_BYTES_IN_HEX));
+    byte[] first = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_HEX_BYTES));
     return Html.of(
-        "<p>{} of the format {}</p><pre>{}</pre>",
+        "<p>{} in format {}</p><pre>{}</pre>",
         Labels.count(bytes.length, "byte", "bytes"),
         format,
         HexFormat.of().formatHex(first));

@@ -7,23 +7,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The processes that run Work. */
+/** Lists, drains and resumes workers. */
 final class WorkersPage {
 
-  /** Four heartbeats without a report. */
-  private static final Duration LOST = Duration.ofSeconds(60);
+  /** Four default heartbeat intervals. */
+  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
 
   private static final String WORKER = "worker";
   private static final String DRAIN = "drain";
 
-  private final PageContext desk;
+  private final PageContext context;
 
-  WorkersPage(PageContext desk) {
-    this.desk = desk;
+  WorkersPage(PageContext context) {
+    this.context = context;
   }
 
   static boolean isLost(WorkerView worker) {
-    return worker.stoppedAt().isEmpty() && worker.sinceHeartbeat().compareTo(LOST) > 0;
+    return worker.stoppedAt().isEmpty() && worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) > 0;
   }
 
   static Html pill(WorkerView worker) {
@@ -41,33 +41,33 @@ final class WorkersPage {
   }
 
   ConsoleResponse show() {
-    return show(Html.NOTHING);
+    return show(Html.EMPTY);
   }
 
   private ConsoleResponse show(Html notice) {
-    List<WorkerView> workers = desk.operator().workers();
+    List<WorkerView> workers = context.operator().workers();
     Html list =
         workers.isEmpty()
             ? Layout.notice("plain", "No worker has registered yet.")
             : Layout.table("Workers", columns(), workers.stream().map(this::row).toList());
-    return desk.page(
+    return context.page(
         "/workers",
         "Workers",
         Html.of(
             """
-            {}{}<p>A draining worker ends its attempts and takes no more Work.</p>
+            {}{}<p>A draining worker finishes its running attempts and claims no new jobs.</p>
             <p>After a restore from a backup,
-            <a href="{}#restored">lock out all workers that were started before</a>.</p>
+            <a href="{}#restored">rotate the epoch</a>.</p>
             """,
             notice,
             list,
-            desk.path("/store")));
+            context.path("/store")));
   }
 
   private List<String> columns() {
-    List<String> columns = new ArrayList<>(List.of("Worker", "State", "Started", "Last report"));
-    if (desk.mayDecide()) {
-      columns.add("What you can do");
+    List<String> columns = new ArrayList<>(List.of("Worker", "State", "Started", "Last heartbeat"));
+    if (context.canOperate()) {
+      columns.add("Actions");
     }
     return columns;
   }
@@ -78,10 +78,10 @@ final class WorkersPage {
             List.of(
                 worker.displayName(),
                 pill(worker),
-                Labels.moment(worker.startedAt()),
-                Labels.length(worker.sinceHeartbeat()) + " ago"));
-    if (desk.mayDecide()) {
-      cells.add(worker.stoppedAt().isPresent() ? Html.NOTHING : form(worker));
+                Labels.timestamp(worker.startedAt()),
+                Labels.duration(worker.sinceHeartbeat()) + " ago"));
+    if (context.canOperate()) {
+      cells.add(worker.stoppedAt().isPresent() ? Html.EMPTY : form(worker));
     }
     return cells;
   }
@@ -91,33 +91,33 @@ final class WorkersPage {
     return Html.of(
         """
         <form method="post" action="{}">{}<input type="hidden" name="worker" value="{}">
-        <button name="action" value="{}">{}<span class="heard"> {}</span></button></form>""",
-        desk.path("/workers"),
-        desk.token(about(worker.workerId().toString())),
+        <button name="action" value="{}">{}<span class="sr-only"> {}</span></button></form>""",
+        context.path("/workers"),
+        context.token(subject(worker.workerId().toString())),
         worker.workerId(),
         isDraining ? "resume" : DRAIN,
         isDraining ? "Resume" : "Drain",
         worker.displayName());
   }
 
-  private static String about(String worker) {
+  private static String subject(String worker) {
     return "worker " + worker;
   }
 
-  ConsoleResponse decide() {
-    ConsoleRequest request = desk.request();
+  ConsoleResponse submit() {
+    ConsoleRequest request = context.request();
     Optional<String> worker = request.parameter(WORKER);
-    if (worker.isEmpty() || !desk.tokens().isOurs(request, about(worker.get()))) {
+    if (worker.isEmpty() || !context.tokens().isValid(request, subject(worker.get()))) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
     UUID id = UUID.fromString(worker.get());
-    boolean isHeard =
+    boolean isUpdated =
         request.parameter("action").orElse("").equals(DRAIN)
-            ? desk.operator().drain(id)
-            : desk.operator().resume(id);
+            ? context.operator().drain(id)
+            : context.operator().resume(id);
     return show(
-        isHeard
-            ? Layout.notice("good", "The worker hears that with its next report, within seconds.")
+        isUpdated
+            ? Layout.notice("good", "The request takes effect at the next heartbeat.")
             : Layout.notice("bad", "That worker has stopped."));
   }
 }

@@ -1,4 +1,4 @@
-/** Pages for people on call: what waits and why, and decisions about it. */
+/** The web console. The entry point is {@link dev.handofffence.console.FenceConsole}. */
 @NullMarked
 package dev.handofffence.console;
 

@@ -10,7 +10,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
 
-/** Work of a shop on a bad night: something for every page, long names among it. */
+/** Sample data for every page, including very long names. */
 final class BusyShop {
 
   private static final WorkContract<String, String> REFUND =
@@ -33,46 +33,46 @@ final class BusyShop {
     return WorkContract.of(name, String.class, String.class, safety);
   }
 
-  static void open(ConsoleFixture scene) {
-    run(scene, SHIPMENT, "acme", "order-4690", ambiguous("connection_reset"));
-    run(scene, INVOICE, "acme", LONG_KEY, failedWithoutEffect("address_is_not_deliverable"));
-    scene.queue().scope("acme").enqueueAndCommit(SHIPMENT.request("order-4713", "2 parcels"));
-    scene.pass(Duration.ofHours(3));
-    run(scene, ConsoleFixture.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
-    run(scene, ConsoleFixture.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
-    run(scene, ConsoleFixture.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
-    scene.pass(Duration.ofSeconds(31));
-    scene.runDue(ConsoleFixture.CHARGE, ambiguous("timeout"));
-    scene.pass(Duration.ofMinutes(17));
-    run(scene, ConsoleFixture.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
-    run(scene, REFUND, "globex", "refund-17", retryBeforeEffect("provider_503"));
-    worker(scene, "shop-7d9f-kx2pq", "8 seconds", "NULL", "NULL");
-    worker(scene, "shop-7d9f-m4t8z", "9 minutes", "NULL", "NULL");
-    worker(scene, "shop-6c1b-w0r5n", "4 seconds", "now()", "NULL");
-    worker(scene, "billing-batch.eu-central-1.compute.internal", "3 hours", "NULL", "now()");
+  static void open(ConsoleFixture fixture) {
+    run(fixture, SHIPMENT, "acme", "order-4690", ambiguous("connection_reset"));
+    run(fixture, INVOICE, "acme", LONG_KEY, failedWithoutEffect("address_is_not_deliverable"));
+    fixture.queue().scope("acme").enqueueAndCommit(SHIPMENT.request("order-4713", "2 parcels"));
+    fixture.advanceTime(Duration.ofHours(3));
+    run(fixture, ConsoleFixture.CHARGE, "acme", "order-4712", failedWithoutEffect("card_declined"));
+    run(fixture, ConsoleFixture.CHARGE, "globex", "order-88", failedWithoutEffect("card_declined"));
+    run(fixture, ConsoleFixture.CHARGE, "acme", "order-4711", retryBeforeEffect("provider_503"));
+    fixture.advanceTime(Duration.ofSeconds(31));
+    fixture.runDue(ConsoleFixture.CHARGE, ambiguous("timeout"));
+    fixture.advanceTime(Duration.ofMinutes(17));
+    run(fixture, ConsoleFixture.CHARGE, "globex", "order-89", succeeded("ch_3PqX"));
+    run(fixture, REFUND, "globex", "refund-17", retryBeforeEffect("provider_503"));
+    worker(fixture, "shop-7d9f-kx2pq", "8 seconds", "NULL", "NULL");
+    worker(fixture, "shop-7d9f-m4t8z", "9 minutes", "NULL", "NULL");
+    worker(fixture, "shop-6c1b-w0r5n", "4 seconds", "now()", "NULL");
+    worker(fixture, "billing-batch.eu-central-1.compute.internal", "3 hours", "NULL", "now()");
   }
 
   private static void run(
-      ConsoleFixture scene,
+      ConsoleFixture fixture,
       WorkContract<String, String> contract,
       String scope,
       String key,
       WorkExit<String> exit) {
-    scene
+    fixture
         .queue()
         .scope(scope)
         .enqueueAndCommit(contract.request(key, "{\"amount\":\"49.90\",\"currency\":\"EUR\"}"));
-    scene.runDue(contract, exit);
+    fixture.runDue(contract, exit);
   }
 
   private static void worker(
-      ConsoleFixture scene, String name, String silentFor, String drained, String stopped) {
-    scene.sql(
+      ConsoleFixture fixture, String name, String heartbeatAge, String drained, String stopped) {
+    fixture.sql(
         """
         INSERT INTO durable.worker (worker_id, display_name, epoch, started_at, heartbeat_at, drain_requested_at, stopped_at)
         SELECT gen_random_uuid(), '%s', active_epoch, now() - interval '5 hours', now() - interval '%s', %s, %s
         FROM durable.store
         """
-            .formatted(name, silentFor, drained, stopped));
+            .formatted(name, heartbeatAge, drained, stopped));
   }
 }

@@ -17,17 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * The browser of this machine, driven by Playwright with the Node.js of this machine. Installs
- * nothing: where one of them is missing, the tests are left out.
- *
- * <p>{@code -Dfence.browser=required} makes them fail instead, and so does the path of a browser
- * that is not on the {@code PATH}.
+ * Drives the installed Chromium with Playwright and the installed Node.js. Tests are skipped if
+ * either is missing, unless {@code -Dfence.browser} is {@code required} or the path of a browser.
  */
 final class Chromium implements AutoCloseable {
 
   private static final String SETTING = System.getProperty("fence.browser", "");
-  private static final int OLDEST_NODE = 20;
-  private static final double PATIENCE_MILLIS = 300_000;
+  private static final int MIN_NODE_VERSION = 20;
+  private static final double TIMEOUT_MILLIS = 300_000;
 
   private final Playwright playwright;
   private final Browser browser;
@@ -41,13 +38,13 @@ final class Chromium implements AutoCloseable {
     Path program =
         SETTING.isEmpty() || SETTING.equals("required")
             ? onPath("chromium", "chromium-browser", "google-chrome")
-                .orElseGet(() -> leaveOut("Chromium"))
+                .orElseGet(() -> skip("Chromium"))
             : Path.of(SETTING);
     Path node =
         onPath("node", "node.exe")
             .filter(Chromium::isNewEnough)
-            .orElseGet(() -> leaveOut("Node.js " + OLDEST_NODE + " or newer"));
-    PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
+            .orElseGet(() -> skip("Node.js " + MIN_NODE_VERSION + " or newer"));
+    PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
     Playwright playwright =
         Playwright.create(
             new Playwright.CreateOptions()
@@ -67,12 +64,12 @@ final class Chromium implements AutoCloseable {
                     .setArgs(List.of("--disable-background-networking", "--disable-gpu"))));
   }
 
-  private static Path leaveOut(String missing) {
+  private static Path skip(String missing) {
     String message = "The console's browser tests need " + missing + " on the PATH";
     if (!SETTING.isEmpty()) {
       throw new IllegalStateException(message);
     }
-    System.out.println(message + " and were left out.");
+    System.out.println(message + " and were skipped.");
     return Assumptions.abort(message);
   }
 
@@ -90,16 +87,16 @@ final class Chromium implements AutoCloseable {
     try {
       Process version = new ProcessBuilder(node.toString(), "--version").start();
       String text = new String(version.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return Integer.parseInt(text.substring(1, text.indexOf('.'))) >= OLDEST_NODE;
+      return Integer.parseInt(text.substring(1, text.indexOf('.'))) >= MIN_NODE_VERSION;
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
   }
 
-  /** Opens a window of its own, with its own settings and rights. */
+  /** Opens an isolated browser context. */
   BrowserContext open(Browser.NewContextOptions options) {
     BrowserContext context = browser.newContext(options);
-    context.setDefaultTimeout(PATIENCE_MILLIS);
+    context.setDefaultTimeout(TIMEOUT_MILLIS);
     return context;
   }
 

@@ -40,7 +40,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
-/** A store with restricted logins, its console below a base path, and a browser without scripts. */
+/** A store with restricted roles, a console mounted at a base path, and an HTTP client. */
 final class ConsoleFixture implements AutoCloseable {
 
   static final WorkContract<String, String> CHARGE =
@@ -50,7 +50,7 @@ final class ConsoleFixture implements AutoCloseable {
   private static final String PASSWORD = "only-for-tests";
   private static final List<String> SERVICES =
       List.of("runtime", "dispatcher", "operator", "viewer");
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Pattern FIELD =
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
@@ -69,13 +69,13 @@ final class ConsoleFixture implements AutoCloseable {
             DatabaseRoles.of(prefix + "_runtime", prefix + "_dispatcher", prefix + "_operator")
                 .viewer(prefix + "_viewer"))
         .deploy();
-    console = serve(login("operator"));
+    console = serve(dataSource("operator"));
   }
 
   private ConsoleServer serve(DataSource operator) {
     try {
       return ConsoleServer.start(
-          FenceConsole.of(operator).viewer(login("viewer")),
+          FenceConsole.of(operator).viewer(dataSource("viewer")),
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
           BASE,
           headers -> user(headers.getOrDefault("x-user", "")));
@@ -84,9 +84,9 @@ final class ConsoleFixture implements AutoCloseable {
     }
   }
 
-  /** Serves a console that takes the viewer's login for the operator's. */
-  ConsoleServer serveWithoutRights() {
-    return serve(login("viewer"));
+  /** Serves a console that is misconfigured to use the viewer role for actions. */
+  ConsoleServer serveWithViewerRole() {
+    return serve(dataSource("viewer"));
   }
 
   private static Optional<ConsoleUser> user(String name) {
@@ -99,12 +99,12 @@ final class ConsoleFixture implements AutoCloseable {
     };
   }
 
-  private DataSource login(String service) {
+  private DataSource dataSource(String service) {
     return server.dataSource(database, prefix + "_" + service, PASSWORD);
   }
 
-  /** Accepts a Work and loses the answer of its provider. */
-  UUID inDoubt(String key) {
+  /** Enqueues a job and runs it to an ambiguous outcome. */
+  UUID ambiguousJob(String key) {
     return run(key, "a note", ambiguous("timeout"));
   }
 
@@ -118,7 +118,7 @@ final class ConsoleFixture implements AutoCloseable {
     return work;
   }
 
-  /** Locks out every worker; Work that was accepted before waits. */
+  /** Rotates the epoch, as after a restore. */
   void restore() {
     WorkStore.of(server.superuser(database)).rotateEpoch("olga", "restored the backup");
   }
@@ -194,10 +194,10 @@ final class ConsoleFixture implements AutoCloseable {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
-  /** Returns the hidden fields of a page's form for decisions. */
+  /** Returns the hidden fields of the page's action form. */
   static Map<String, String> form(HttpResponse<String> page) {
     String body = page.body();
-    int begin = body.indexOf("<form class=\"decide\"");
+    int begin = body.indexOf("<form class=\"actions\"");
     Matcher field =
         FIELD.matcher(begin < 0 ? "" : body.substring(begin, body.indexOf("</form>", begin)));
     Map<String, String> fields = new LinkedHashMap<>();
@@ -207,8 +207,8 @@ final class ConsoleFixture implements AutoCloseable {
     return fields;
   }
 
-  /** Makes everything that has happened to Work so far older. */
-  void pass(Duration time) {
+  /** Moves all job timestamps into the past. */
+  void advanceTime(Duration time) {
     String shift = " - interval '" + time.toSeconds() + " seconds'";
     Map<String, List<String>> moments =
         Map.of(
@@ -231,15 +231,11 @@ final class ConsoleFixture implements AutoCloseable {
     sql(update.toString());
   }
 
-  /** Returns the address of a page. */
   String url(String path) {
     return "http://localhost:" + console.address().getPort() + BASE + path;
   }
 
-  /**
-   * Writes Works that have succeeded, beside one that was accepted. Their indexes are made last,
-   * which takes a third of the time.
-   */
+  /** Inserts succeeded copies of an existing job. Rebuilds the indexes afterward for speed. */
   void writeSucceeded(int count) {
     sql(
         """
@@ -276,7 +272,7 @@ final class ConsoleFixture implements AutoCloseable {
             .formatted(count));
   }
 
-  /** Writes Works that no worker could read. */
+  /** Inserts jobs suspended as contract_unavailable. */
   void writeSuspended(int count) {
     WorkQueue.of(server.superuser(database)).enqueueAndCommit(CHARGE.request("sample", "a note"));
     sql(
@@ -295,12 +291,10 @@ final class ConsoleFixture implements AutoCloseable {
             .formatted(count));
   }
 
-  /** Returns once a session waits for a lock. */
   void awaitLockedSession() {
     await(() -> sessions("wait_event_type = 'Lock'") > 0);
   }
 
-  /** Returns a URL with the operator's name and password. */
   String operatorUrl() {
     String url = server.jdbcUrl(database);
     return "%s%suser=%s_operator&password=%s"
@@ -311,32 +305,31 @@ final class ConsoleFixture implements AutoCloseable {
     return server.superuser(database).getConnection();
   }
 
-  /** Returns how many buffers of the library's tables and indexes were asked for until now. */
+  /** Returns the total number of buffer accesses in the durable schema. */
   long buffers() {
-    await(() -> sessions("backend_type = 'client backend'") == 0); // they count when they end
+    await(() -> sessions("backend_type = 'client backend'") == 0); // flushes statistics
     return Long.parseLong(
-        ask(
+        query(
             "SELECT sum(heap_blks_hit + heap_blks_read + coalesce(idx_blks_hit + idx_blks_read, 0))"
                 + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
   }
 
-  private int sessions(String which) {
+  private int sessions(String filter) {
     return Integer.parseInt(
-        ask(
+        query(
             "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
                 + " AND pid <> pg_backend_pid() AND "
-                + which));
+                + filter));
   }
 
   private static void await(BooleanSupplier condition) {
-    long endsAt = System.nanoTime() + PATIENCE.toNanos();
+    long endsAt = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(endsAt - System.nanoTime()).as("nanoseconds left to wait").isPositive();
     }
   }
 
-  /** Returns the first value that a query of the superuser answers. */
-  String ask(String query) {
+  String query(String query) {
     try (Connection connection = connect();
         var statement = connection.createStatement();
         var row = statement.executeQuery(query)) {
@@ -347,7 +340,6 @@ final class ConsoleFixture implements AutoCloseable {
     }
   }
 
-  /** Runs SQL as the superuser. */
   void sql(String text) {
     try (Connection connection = connect();
         var statement = connection.createStatement()) {

@@ -16,104 +16,106 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The console as people use it, in a browser. */
+/** End-to-end and accessibility tests in a real browser. */
+@Tag("slow")
 class ConsoleInBrowserTest {
 
-  private static final int MOST_STOPS = 50;
-  private static final int WIDTH_OF_PICTURE = 1100;
-  private static final int HEIGHT_OF_PICTURE = 925;
-  private static final int QUALITY_OF_PICTURE = 80;
+  private static final int MAX_TAB_STOPS = 50;
+  private static final int SCREENSHOT_WIDTH = 1100;
+  private static final int SCREENSHOT_HEIGHT = 925;
+  private static final int SCREENSHOT_QUALITY = 80;
 
   private static Chromium chromium;
-  private static ConsoleFixture scene;
+  private static ConsoleFixture fixture;
 
-  /** A window that the tests share which only read: opening one takes longer than a page. */
+  /** Shared by read-only tests, because opening a context is slow. */
   private static Page reader;
 
   @BeforeAll
   static void open() {
     chromium = Chromium.start();
-    scene = new ConsoleFixture();
-    BusyShop.open(scene);
+    fixture = new ConsoleFixture();
+    BusyShop.open(fixture);
     reader = open("olga", options().setBypassCSP(true)).newPage();
   }
 
   @AfterAll
   static void close() {
-    if (scene != null) {
-      scene.close();
+    if (fixture != null) {
+      fixture.close();
       chromium.close();
     }
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void lostAnswer_isFoundByItsOrderNumberAndSettled(boolean hasScripts) {
+  void ambiguousJob_isFoundByKeyAndResolved(boolean hasScripts) {
     String key = hasScripts ? "order-5001" : "order-5002";
-    scene.inDoubt(key);
+    fixture.ambiguousJob(key);
     try (BrowserContext context = open("anna", options().setJavaScriptEnabled(hasScripts))) {
       Page page = context.newPage();
-      page.navigate(scene.url("/"));
-      field(page, "Key or id").fill(key);
+      page.navigate(fixture.url("/"));
+      field(page, "Key or ID").fill(key);
       button(page, "Find").click();
-      assertThat(page.getByText("Only a person can find out what happened")).isVisible();
+      assertThat(page.getByText("must be resolved manually")).isVisible();
 
       choice(page, "The effect happened").check();
-      field(page, "What the provider answered").fill("ch_17");
-      field(page, "Why").fill("The charge is in the dashboard");
-      button(page, "Decide").click();
+      field(page, "Provider result").fill("ch_17");
+      field(page, "Reason").fill("The charge is in the dashboard");
+      button(page, "Apply").click();
 
-      assertSettled(page);
+      assertResolved(page);
     }
   }
 
   @Test
-  void lostAnswer_isFoundAndSettledWithTheKeyboardAlone() {
-    scene.inDoubt("order-5003");
+  void ambiguousJob_isResolvedByKeyboard() {
+    fixture.ambiguousJob("order-5003");
     try (BrowserContext context = open("anna", options())) {
       Page page = context.newPage();
-      page.navigate(scene.url("/"));
-      type(page, field(page, "Key or id"), "order-5003");
+      page.navigate(fixture.url("/"));
+      type(page, field(page, "Key or ID"), "order-5003");
       page.keyboard().press("Enter");
-      assertThat(page.getByText("Only a person can find out what happened")).isVisible();
+      assertThat(page.getByText("must be resolved manually")).isVisible();
 
       tabTo(page, choice(page, "The effect happened"));
       page.keyboard().press("Space");
-      type(page, field(page, "What the provider answered"), "ch_17");
-      type(page, field(page, "Why"), "The charge is in the dashboard");
-      tabTo(page, button(page, "Decide"));
+      type(page, field(page, "Provider result"), "ch_17");
+      type(page, field(page, "Reason"), "The charge is in the dashboard");
+      tabTo(page, button(page, "Apply"));
       page.keyboard().press("Enter");
 
-      assertSettled(page);
+      assertResolved(page);
     }
   }
 
   @Test
-  void refusedDecision_saysWhyAndKeepsWhatWasTyped() {
-    scene.inDoubt("order-5004");
+  void refusedAction_showsTheErrorAndKeepsTheInput() {
+    fixture.ambiguousJob("order-5004");
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      page.navigate(scene.url("/work?q=order-5004"));
+      page.navigate(fixture.url("/work?q=order-5004"));
       choice(page, "The effect happened").check();
-      field(page, "Why").fill("The charge is in the dashboard");
-      button(page, "Decide").click();
+      field(page, "Reason").fill("The charge is in the dashboard");
+      button(page, "Apply").click();
 
-      assertThat(page.getByRole(AriaRole.STATUS)).containsText("say what the provider answered");
-      assertThat(field(page, "Why")).hasValue("The charge is in the dashboard");
+      assertThat(page.getByRole(AriaRole.STATUS)).containsText("enter the provider result");
+      assertThat(field(page, "Reason")).hasValue("The charge is in the dashboard");
       PageChecks.at(page, "refused");
-      field(page, "What the provider answered").fill("ch_17");
-      button(page, "Decide").click();
-      assertSettled(page);
+      field(page, "Provider result").fill("ch_17");
+      button(page, "Apply").click();
+      assertResolved(page);
     }
   }
 
-  private static void assertSettled(Page page) {
-    assertThat(page.getByRole(AriaRole.STATUS)).hasText("Your decision is recorded.");
+  private static void assertResolved(Page page) {
+    assertThat(page.getByRole(AriaRole.STATUS)).hasText("Action applied.");
     assertThat(page.getByText("anna: The charge is in the dashboard")).isVisible();
     assertThat(page.locator(".situation")).hasText("succeeded The effect happened.");
   }
@@ -124,13 +126,13 @@ class ConsoleInBrowserTest {
   }
 
   private static void tabTo(Page page, Locator target) {
-    for (int stop = 0; stop < MOST_STOPS; stop++) {
+    for (int stop = 0; stop < MAX_TAB_STOPS; stop++) {
       page.keyboard().press("Tab");
       if (target.and(page.locator(":focus")).count() == 1) {
         return;
       }
     }
-    fail("The tabulator does not lead to %s", target);
+    fail("The Tab key does not reach %s", target);
   }
 
   @ParameterizedTest
@@ -147,14 +149,14 @@ class ConsoleInBrowserTest {
     "store, /store",
     "no-page, /other"
   })
-  void everyPage_canBeReadByEveryone(String name, String path) {
-    reader.navigate(scene.url(path));
+  void everyPage_isAccessible(String name, String path) {
+    reader.navigate(fixture.url(path));
     reader.locator("details").all().forEach(Locator::click);
     PageChecks.at(reader, name);
   }
 
   @Test
-  void pagesOfAnEmptyStoreAndOfAViewer_canBeReadByEveryone() {
+  void emptyAndReadOnlyPages_areAccessible() {
     try (ConsoleFixture empty = new ConsoleFixture();
         BrowserContext context = open("vera", options().setBypassCSP(true))) {
       Page page = context.newPage();
@@ -162,34 +164,34 @@ class ConsoleInBrowserTest {
         page.navigate(empty.url(name.equals("needs-attention") ? "/" : "/" + name));
         PageChecks.at(page, "empty-" + name);
       }
-      page.navigate(scene.url("/work?q=order-4711"));
+      page.navigate(fixture.url("/work?q=order-4711"));
       PageChecks.at(page, "viewer");
-      page.navigate(scene.url("/workers"));
+      page.navigate(fixture.url("/workers"));
       PageChecks.at(page, "viewer-workers");
     }
   }
 
   @Test
-  void allThatFailedInTheLastHour_runAgainInThreePages() {
+  void recentFailures_areRetriedInBulk() {
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      page.navigate(scene.url("/"));
-      link(page, "those of the last hour").click();
+      page.navigate(fixture.url("/"));
+      link(page, "failures of the last hour").click();
       PageChecks.at(page, "many");
 
-      choice(page, "Run them now").check();
-      field(page, "Why").fill("The provider accepts cards again");
-      button(page, "See what would happen").click();
+      choice(page, "Retry all now").check();
+      field(page, "Reason").fill("The provider accepts cards again");
+      button(page, "Preview").click();
       PageChecks.at(page, "many-preview");
 
-      button(page, "Run them now").click();
+      button(page, "Retry all now").click();
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("changed");
       PageChecks.at(page, "many-done");
     }
   }
 
   @Test
-  void workOfBeforeARestore_isReleasedInThreePages() {
+  void jobs_areReleasedAfterARestore() {
     try (ConsoleFixture restored = new ConsoleFixture();
         BrowserContext context = open("anna", options().setBypassCSP(true))) {
       restored.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
@@ -197,45 +199,47 @@ class ConsoleInBrowserTest {
       Page page = context.newPage();
       page.navigate(restored.url("/"));
       link(page, "Workers").click();
-      link(page, "lock out all workers that were started before").click();
+      link(page, "rotate the epoch").click();
       PageChecks.at(page, "restored");
 
       choice(page, "Yes").check();
-      field(page, "Why").fill("The provider has been asked");
+      field(page, "Reason").fill("The provider has been asked");
       button(page, "Release").click();
 
-      assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 Work released");
+      assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 job released");
       PageChecks.at(page, "released");
     }
   }
 
-  /** With {@code -Dfence.docs.write=true} the pictures go into the documents. */
+  /** With {@code -Dfence.docs.write=true}, updates the screenshots in the documentation. */
   @ParameterizedTest
   @CsvSource({"LIGHT, console.webp", "DARK, console-dark.webp"})
-  void pictureOfTheConsole_isMade(ColorScheme scheme, String name) {
+  void screenshot_isSaved(ColorScheme scheme, String name) {
     Path folder =
-        Boolean.getBoolean("fence.docs.write") ? Path.of("../../docs/images") : PageChecks.PICTURES;
+        Boolean.getBoolean("fence.docs.write")
+            ? Path.of("../../docs/images")
+            : PageChecks.SCREENSHOTS;
     Browser.NewContextOptions screen =
         options()
             .setBypassCSP(true)
             .setColorScheme(scheme)
-            .setViewportSize(WIDTH_OF_PICTURE, HEIGHT_OF_PICTURE)
+            .setViewportSize(SCREENSHOT_WIDTH, SCREENSHOT_HEIGHT)
             .setDeviceScaleFactor(2);
     try (BrowserContext context = open("anna", screen)) {
       Page page = context.newPage();
-      page.navigate(scene.url("/work?q=order-4711"));
+      page.navigate(fixture.url("/work?q=order-4711"));
       choice(page, "The effect happened").check();
-      field(page, "What the provider answered").fill("ch_3PqX");
-      field(page, "Why").fill("The charge is in the provider's dashboard");
-      field(page, "Why").blur();
+      field(page, "Provider result").fill("ch_3PqX");
+      field(page, "Reason").fill("The charge is in the provider's dashboard");
+      field(page, "Reason").blur();
 
       page.screenshot(
           new Page.ScreenshotOptions()
               .setType(ScreenshotType.WEBP)
-              .setQuality(QUALITY_OF_PICTURE)
+              .setQuality(SCREENSHOT_QUALITY)
               .setStyle("body { font-family: Inter, system-ui }")
               .setFullPage(true)
-              .setClip(0, 0, WIDTH_OF_PICTURE, HEIGHT_OF_PICTURE)
+              .setClip(0, 0, SCREENSHOT_WIDTH, SCREENSHOT_HEIGHT)
               .setPath(folder.resolve(name)));
     }
   }

@@ -11,7 +11,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/console.md shows compiles. */
+/** Compiles the example in docs/console.md. */
 class ConsolePageTest {
 
   private static final Pattern FILE =

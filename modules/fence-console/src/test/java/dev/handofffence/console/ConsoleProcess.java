@@ -11,12 +11,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A console in a process of its own, which can be killed. Another one takes its forms. */
+/** A console in a separate JVM. All instances share the form secret. */
 record ConsoleProcess(Process process, int port) implements AutoCloseable {
 
   private static final byte[] SECRET = "the same in each of the processes".getBytes(UTF_8);
 
-  /** Serves a store, whose URL it gets, to one person, and prints its port. */
+  /** Serves the store at the given JDBC URL and prints the port. */
   public static void main(String[] arguments) throws IOException {
     PGSimpleDataSource operator = new PGSimpleDataSource();
     operator.setUrl(arguments[0]);
@@ -46,7 +46,6 @@ record ConsoleProcess(Process process, int port) implements AutoCloseable {
     return new ConsoleProcess(process, Integer.parseInt(process.inputReader().readLine()));
   }
 
-  /** Ends it as the system does when memory is short. */
   void kill() {
     process.destroyForcibly().onExit().join();
   }

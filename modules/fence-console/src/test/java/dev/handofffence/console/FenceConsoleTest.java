@@ -12,92 +12,96 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The console as a browser without scripts sees it, with the restricted logins. */
+/** Tests the console over HTTP, with restricted database roles. */
 class FenceConsoleTest {
 
-  private static final ConsoleFixture SCENE = new ConsoleFixture();
+  private static final ConsoleFixture FIXTURE = new ConsoleFixture();
 
   @AfterAll
   static void close() {
-    SCENE.close();
+    FIXTURE.close();
   }
 
   @Test
-  void lostAnswer_isFoundByItsKeyAndSettledWithNameAndReason() {
-    UUID work = SCENE.inDoubt("order-4711");
-    assertThat(SCENE.get("vera", "/").body())
-        .contains("Waits for a decision")
-        .contains("manual_resolution");
-    HttpResponse<String> found = SCENE.get("anna", "/work?q=order-4711");
+  void ambiguousJob_isResolvedWithActorAndReason() {
+    UUID work = FIXTURE.ambiguousJob("order-4711");
+    assertThat(FIXTURE.get("vera", "/").body()).contains("Suspended").contains("manual_resolution");
+    HttpResponse<String> found = FIXTURE.get("anna", "/work?q=order-4711");
     assertThat(found.headers().firstValue("Location")).contains("/admin/fence/work/" + work);
-    HttpResponse<String> page = SCENE.get("anna", "/work/" + work);
-    assertThat(page.body()).contains("Only a person can find out what happened");
+    HttpResponse<String> page = FIXTURE.get("anna", "/work/" + work);
+    assertThat(page.body()).contains("must be resolved manually");
 
-    HttpResponse<String> decided =
-        SCENE.post("anna", "/work/" + work, decision(page, "applied", "result", "ch_17"));
+    HttpResponse<String> outcome =
+        FIXTURE.post("anna", "/work/" + work, actionForm(page, "applied", "result", "ch_17"));
 
-    assertThat(decided.statusCode()).isEqualTo(303);
-    assertThat(SCENE.get("vera", "/work/" + work).body())
+    assertThat(outcome.statusCode()).isEqualTo(303);
+    assertThat(FIXTURE.get("vera", "/work/" + work).body())
         .contains("The effect happened")
         .contains("anna: ")
         .contains("seen in the dashboard");
   }
 
   @Test
-  void doubleClick_decidesOnce() {
-    UUID work = SCENE.failed("order-double");
-    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
+  void doubleClick_appliesOnce() {
+    UUID work = FIXTURE.failed("order-double");
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
-    assertThat(SCENE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
-    assertThat(SCENE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
+    assertThat(FIXTURE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
+    assertThat(FIXTURE.post("anna", "/work/" + work, form).statusCode()).isEqualTo(303);
 
-    assertThat(count(SCENE.get("anna", "/work/" + work).body(), "Run again by decision"))
+    assertThat(count(FIXTURE.get("anna", "/work/" + work).body(), "Retried by an operator"))
         .isEqualTo(1);
     cancel(work);
   }
 
   @Test
   void formThatIsReplayedLater_changesNothing() {
-    UUID work = SCENE.failed("order-replay");
-    Map<String, String> used = decision(SCENE.get("anna", "/work/" + work), "run_now");
-    SCENE.post("anna", "/work/" + work, used);
+    UUID work = FIXTURE.failed("order-replay");
+    Map<String, String> used = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    FIXTURE.post("anna", "/work/" + work, used);
     cancel(work);
 
-    SCENE.post("anna", "/work/" + work, used);
+    FIXTURE.post("anna", "/work/" + work, used);
 
-    assertThat(SCENE.get("anna", "/work/" + work).body())
+    assertThat(FIXTURE.get("anna", "/work/" + work).body())
         .contains(">canceled<")
-        .containsOnlyOnce("Run again by decision");
+        .containsOnlyOnce("Retried by an operator");
   }
 
   @Test
-  void stalePage_isToldSoAndShowsHowItIsNow() {
-    UUID work = SCENE.failed("order-stale");
-    Map<String, String> stale = decision(SCENE.get("anna", "/work/" + work), "run_now");
-    SCENE.post("anna", "/work/" + work, decision(SCENE.get("anna", "/work/" + work), "run_now"));
+  void staleForm_isRejectedWithTheCurrentState() {
+    UUID work = FIXTURE.failed("order-stale");
+    Map<String, String> stale = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    FIXTURE.post(
+        "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "retry"));
 
-    HttpResponse<String> answer = SCENE.post("anna", "/work/" + work, stale);
+    HttpResponse<String> response = FIXTURE.post("anna", "/work/" + work, stale);
 
-    assertThat(answer.statusCode()).isEqualTo(409);
-    assertThat(answer.body()).contains("has changed since you opened the page").contains(">ready<");
+    assertThat(response.statusCode()).isEqualTo(409);
+    assertThat(response.body())
+        .contains("has changed since you opened the page")
+        .contains(">ready<");
     cancel(work);
   }
 
   @Test
   void forgedForm_isRefused() {
-    UUID work = SCENE.failed("order-forged");
-    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    UUID work = FIXTURE.failed("order-forged");
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
-    for (String field : List.of("token", "revision", "decision", "issued")) {
+    for (String field : List.of("token", "revision", "commandId", "issued")) {
       Map<String, String> forged = new java.util.HashMap<>(form);
       forged.put(field, "1");
-      assertThat(SCENE.post("anna", "/work/" + work, forged).statusCode()).as(field).isEqualTo(403);
+      assertThat(FIXTURE.post("anna", "/work/" + work, forged).statusCode())
+          .as(field)
+          .isEqualTo(403);
     }
-    assertThat(SCENE.post("olga", "/work/" + work, form).statusCode())
-        .as("of another person")
+    assertThat(FIXTURE.post("olga", "/work/" + work, form).statusCode())
+        .as("token of another user")
         .isEqualTo(403);
-    assertThat(SCENE.post("anna", "/work/" + UUID.randomUUID(), form).statusCode()).isEqualTo(403);
-    assertThat(SCENE.get("anna", "/work/" + work).body()).contains(">failed<");
+    assertThat(FIXTURE.post("anna", "/work/" + UUID.randomUUID(), form).statusCode())
+        .isEqualTo(403);
+    assertThat(FIXTURE.get("anna", "/work/" + work).body()).contains(">failed<");
   }
 
   @ParameterizedTest
@@ -109,44 +113,45 @@ class FenceConsoleTest {
         "Origin=null"
       })
   void formOfAnotherSite_isRefused(String header) {
-    UUID work = SCENE.failed("order-" + header.replaceAll("[^A-Za-z]", ""));
-    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    UUID work = FIXTURE.failed("order-" + header.replaceAll("[^A-Za-z]", ""));
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
-    assertThat(SCENE.post("anna", "/work/" + work, form, header.split("=", 2)).statusCode())
+    assertThat(FIXTURE.post("anna", "/work/" + work, form, header.split("=", 2)).statusCode())
         .isEqualTo(403);
   }
 
   @Test
   void viewerWhoPosts_isRefusedByConsoleAndDatabase() {
-    UUID work = SCENE.failed("order-viewer");
-    assertThat(SCENE.get("vera", "/work/" + work).body())
-        .contains("You may look, and not decide")
-        .doesNotContain("<form class=\"decide\"");
-    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
-    assertThat(SCENE.post("vera", "/work/" + work, form).statusCode()).isEqualTo(403);
+    UUID work = FIXTURE.failed("order-viewer");
+    assertThat(FIXTURE.get("vera", "/work/" + work).body())
+        .contains("You have read-only access")
+        .doesNotContain("<form class=\"actions\"");
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
+    assertThat(FIXTURE.post("vera", "/work/" + work, form).statusCode()).isEqualTo(403);
 
-    try (ConsoleServer careless = SCENE.serveWithoutRights()) {
-      HttpResponse<String> page = SCENE.post(careless, "anna", "/work/" + work, Map.of());
-      assertThat(page.statusCode()).as("its forms are its own").isEqualTo(403);
-      Map<String, String> own = decision(SCENE.get(careless, "anna", "/work/" + work), "run_now");
+    try (ConsoleServer misconfigured = FIXTURE.serveWithViewerRole()) {
+      HttpResponse<String> page = FIXTURE.post(misconfigured, "anna", "/work/" + work, Map.of());
+      assertThat(page.statusCode()).as("missing token").isEqualTo(403);
+      Map<String, String> own =
+          actionForm(FIXTURE.get(misconfigured, "anna", "/work/" + work), "retry");
 
-      HttpResponse<String> answer = SCENE.post(careless, "anna", "/work/" + work, own);
+      HttpResponse<String> response = FIXTURE.post(misconfigured, "anna", "/work/" + work, own);
 
-      assertThat(answer.statusCode()).isEqualTo(403);
-      assertThat(answer.body()).contains("login of the database may not do that");
+      assertThat(response.statusCode()).isEqualTo(403);
+      assertThat(response.body()).contains("database role lacks the required privileges");
     }
-    assertThat(SCENE.get("anna", "/work/" + work).body()).contains(">failed<");
+    assertThat(FIXTURE.get("anna", "/work/" + work).body()).contains(">failed<");
   }
 
   @Test
   void markupInAPayload_isText() {
     UUID work =
-        SCENE.run(
+        FIXTURE.run(
             "order-markup",
             "<script>alert(1)</script>\"'&",
             WorkExit.failedWithoutEffect("refused"));
 
-    HttpResponse<String> page = SCENE.get("olga", "/work/" + work);
+    HttpResponse<String> page = FIXTURE.get("olga", "/work/" + work);
 
     assertThat(page.body())
         .contains("&lt;script&gt;alert(1)&lt;/script&gt;&quot;&#39;&amp;")
@@ -154,74 +159,82 @@ class FenceConsoleTest {
     assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
         .contains("default-src 'none'")
         .doesNotContain("unsafe");
-    assertThat(SCENE.get("anna", "/work/" + work).body())
+    assertThat(FIXTURE.get("anna", "/work/" + work).body())
         .as("may not read payloads")
         .doesNotContain("alert(1)");
-    assertThat(SCENE.get("anna", "/work?scope=%22%3E%3Cscript%3E").body())
+    assertThat(FIXTURE.get("anna", "/work?scope=%22%3E%3Cscript%3E").body())
         .doesNotContain("<script");
   }
 
   @Test
   void markupInAReason_isText() {
-    UUID work = SCENE.failed("order-reason");
-    Map<String, String> form = decision(SCENE.get("anna", "/work/" + work), "run_now");
+    UUID work = FIXTURE.failed("order-reason");
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     form.put("reason", "<img src=x onerror=alert(1)>");
 
-    SCENE.post("anna", "/work/" + work, form);
+    FIXTURE.post("anna", "/work/" + work, form);
 
-    assertThat(SCENE.get("vera", "/work/" + work).body())
+    assertThat(FIXTURE.get("vera", "/work/" + work).body())
         .contains("&lt;img src=x onerror=alert(1)&gt;")
         .doesNotContain("<img src=x");
     cancel(work);
   }
 
   @Test
-  void allThatMatch_areDecidedAboutAfterALook() {
-    SCENE.failed("order-many-1");
-    SCENE.failed("order-many-2");
+  void bulkAction_isAppliedAfterAPreview() {
+    FIXTURE.failed("order-many-1");
+    FIXTURE.failed("order-many-2");
     String search = "/work?state=failed&code=card_declined&contract=charge-card";
-    Map<String, String> form = decision(SCENE.get("anna", search), "run_now");
-    HttpResponse<String> preview = SCENE.post("anna", "/work", form);
+    Map<String, String> form = actionForm(FIXTURE.get("anna", search), "retry");
+    HttpResponse<String> preview = FIXTURE.post("anna", "/work", form);
     assertThat(preview.body()).contains("would change");
-    assertThat(SCENE.get("anna", "/work?q=order-many-1&state=failed").statusCode()).isEqualTo(303);
+    assertThat(FIXTURE.get("anna", "/work?q=order-many-1&state=failed").statusCode())
+        .isEqualTo(303);
 
     Map<String, String> confirmed = ConsoleFixture.form(preview);
-    assertThat(SCENE.post("anna", "/work", confirmed).body()).contains("changed");
+    assertThat(FIXTURE.post("anna", "/work", confirmed).body()).contains("changed");
 
-    assertThat(SCENE.get("anna", search).body()).contains("No Work matches");
+    assertThat(FIXTURE.get("anna", search).body()).contains("No jobs match");
     Map<String, String> wider = new java.util.HashMap<>(confirmed);
     wider.remove("code");
-    assertThat(SCENE.post("anna", "/work", wider).statusCode()).isEqualTo(403);
-    SCENE.post(
+    assertThat(FIXTURE.post("anna", "/work", wider).statusCode()).isEqualTo(403);
+    FIXTURE.post(
         "anna",
         "/work",
         ConsoleFixture.form(
-            SCENE.post(
-                "anna", "/work", decision(SCENE.get("anna", "/work?state=ready"), "cancel"))));
+            FIXTURE.post(
+                "anna", "/work", actionForm(FIXTURE.get("anna", "/work?state=ready"), "cancel"))));
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"/", "/work", "/contracts", "/workers", "/store", "/console.css", "/icon.svg"})
-  void everyPage_isServedBelowItsBasePathAndToKnownPeopleOnly(String path) {
-    assertThat(SCENE.get("vera", path).statusCode()).isEqualTo(200);
-    assertThat(SCENE.get("vera", path).body()).doesNotContain("href=\"/work");
-    assertThat(SCENE.get("nobody", path).statusCode()).isEqualTo(403);
+  void everyPage_usesTheBasePathAndRequiresAUser(String path) {
+    assertThat(FIXTURE.get("vera", path).statusCode()).isEqualTo(200);
+    assertThat(FIXTURE.get("vera", path).body()).doesNotContain("href=\"/work");
+    assertThat(FIXTURE.get("nobody", path).statusCode()).isEqualTo(403);
   }
 
   @Test
   void unknownPagesAndWork_areNotFound() {
-    assertThat(SCENE.get("vera", "/other").statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/work/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/work/x").statusCode()).isEqualTo(404);
-    assertThat(SCENE.get("vera", "/work?q=no%20key").statusCode()).isEqualTo(400);
+    assertThat(FIXTURE.get("vera", "/other").statusCode()).isEqualTo(404);
+    assertThat(FIXTURE.get("vera", "/work/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
+    assertThat(FIXTURE.get("vera", "/work/x").statusCode()).isEqualTo(404);
+    assertThat(FIXTURE.get("vera", "/work?q=no%20key").statusCode()).isEqualTo(400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"state=lost", "since=month"})
+  void unknownFilterValue_isRejected(String query) {
+    assertThat(FIXTURE.get("vera", "/work?" + query).statusCode()).isEqualTo(400);
   }
 
   private static void cancel(UUID work) {
-    SCENE.post("anna", "/work/" + work, decision(SCENE.get("anna", "/work/" + work), "cancel"));
+    FIXTURE.post(
+        "anna", "/work/" + work, actionForm(FIXTURE.get("anna", "/work/" + work), "cancel"));
   }
 
-  private static Map<String, String> decision(
+  private static Map<String, String> actionForm(
       HttpResponse<String> page, String action, String... more) {
     Map<String, String> form = ConsoleFixture.form(page);
     form.put("action", action);

@@ -17,7 +17,7 @@ class FormTokensTest {
   private final FormTokens tokens = new FormTokens(new byte[32], () -> now);
 
   @Test
-  void formOfYesterday_isRefused() {
+  void expiredForm_isRefused() {
     ConsoleUser anna = ConsoleUser.viewer("anna");
     Map<String, String> form = new HashMap<>();
     FIELD
@@ -28,8 +28,8 @@ class FormTokensTest {
         new ConsoleRequest("POST", "", "/work/1", Map.of(), form, Map.of(), anna);
 
     now = now.plus(Duration.ofHours(11));
-    assertThat(tokens.isOurs(request, "work 1")).isTrue();
+    assertThat(tokens.isValid(request, "work 1")).isTrue();
     now = now.plus(Duration.ofHours(2));
-    assertThat(tokens.isOurs(request, "work 1")).isFalse();
+    assertThat(tokens.isValid(request, "work 1")).isFalse();
   }
 }

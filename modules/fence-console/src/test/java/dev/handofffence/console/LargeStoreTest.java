@@ -9,40 +9,39 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each page reads little, however many Works have ended. */
+/** Verifies that the cost of a page does not depend on the number of finished jobs. */
 class LargeStoreTest {
 
-  /** Of tables and indexes of the library, for one page. */
-  private static final int MOST_BUFFERS = 700;
+  private static final int MAX_BUFFERS = 700;
 
-  private final ConsoleFixture scene = new ConsoleFixture();
+  private final ConsoleFixture fixture = new ConsoleFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
-  void everyPage_readsLittleBesideManyFinishedWorks() {
-    assertEveryPageReadsLittle(50_000);
+  void pageReads_areBoundedWithManyFinishedJobs() {
+    assertBoundedReads(50_000);
   }
 
   @Test
   @Tag("scale")
-  void everyPage_readsLittleBesideTenMillionFinishedWorks() {
-    assertEveryPageReadsLittle(10_000_000);
+  void pageReads_areBoundedWithTenMillionFinishedJobs() {
+    assertBoundedReads(10_000_000);
   }
 
-  private void assertEveryPageReadsLittle(int finished) {
-    UUID suspended = scene.inDoubt("order-in-doubt");
-    scene.failed("order-failed");
-    scene.writeSucceeded(finished);
-    assertEveryPageReadsLittle("just grown to " + finished, suspended);
-    scene.sql("VACUUM ANALYZE");
-    assertEveryPageReadsLittle("after ANALYZE", suspended);
+  private void assertBoundedReads(int finished) {
+    UUID suspended = fixture.ambiguousJob("order-in-doubt");
+    fixture.failed("order-failed");
+    fixture.writeSucceeded(finished);
+    assertBoundedReads("just grown to " + finished, suspended);
+    fixture.sql("VACUUM ANALYZE");
+    assertBoundedReads("after ANALYZE", suspended);
   }
 
-  private void assertEveryPageReadsLittle(String moment, UUID work) {
+  private void assertBoundedReads(String timestamp, UUID work) {
     for (String page :
         List.of(
             "/",
@@ -57,12 +56,12 @@ class LargeStoreTest {
             "/contracts",
             "/workers",
             "/store")) {
-      long before = scene.buffers();
-      HttpResponse<String> answer = scene.get("olga", page);
-      long read = scene.buffers() - before;
+      long before = fixture.buffers();
+      HttpResponse<String> response = fixture.get("olga", page);
+      long read = fixture.buffers() - before;
 
-      assertThat(answer.statusCode()).as(page).isIn(200, 303);
-      assertThat(read).as("%s: %s", moment, page).isBetween(1L, (long) MOST_BUFFERS);
+      assertThat(response.statusCode()).as(page).isIn(200, 303);
+      assertThat(read).as("%s: %s", timestamp, page).isBetween(1L, (long) MAX_BUFFERS);
     }
   }
 }

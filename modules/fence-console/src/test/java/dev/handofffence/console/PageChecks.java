@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
-/** What has to hold for every page, in light and dark, on a desk, enlarged, and on a phone. */
+/** Accessibility and layout checks across color schemes and viewport widths. */
 final class PageChecks {
 
-  static final Path PICTURES = Path.of("target/screenshots");
+  static final Path SCREENSHOTS = Path.of("target/screenshots");
 
-  /** Width 640 is a desk at 200 %, 320 a phone, or a desk at 400 %. */
+  /** Width 640 is a desktop at 200% zoom; 320 is a phone or a desktop at 400%. */
   private record View(int width, ColorScheme scheme) {}
 
   private static final List<View> VIEWS =
@@ -40,7 +40,7 @@ final class PageChecks {
 
   private PageChecks() {}
 
-  /** Checks a page with axe, and leaves pictures of it to look at. */
+  /** Checks a page with axe and saves screenshots. */
   static void at(Page page, String name) {
     page.evaluate(AXE);
     for (View view : VIEWS) {
@@ -53,7 +53,9 @@ final class PageChecks {
           .isEqualTo(view.width());
       assertThat((List<?>) page.evaluate(FAULTS)).as(shown).isEmpty();
       page.screenshot(
-          new Page.ScreenshotOptions().setFullPage(true).setPath(PICTURES.resolve(shown + ".png")));
+          new Page.ScreenshotOptions()
+              .setFullPage(true)
+              .setPath(SCREENSHOTS.resolve(shown + ".png")));
     }
   }
 

@@ -1,0 +1,85 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Kills the console in the middle of a bulk action. */
+@Tag("slow")
+class KilledBulkActionTest {
+
+  private static final int JOBS = 10_000;
+  private static final String SEARCH = "/work?state=suspended&code=contract_unavailable";
+
+  private final ConsoleFixture fixture = new ConsoleFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  @Test
+  void resubmittedForm_resumesAndChangesEachJobOnce() throws IOException, SQLException {
+    fixture.writeSuspended(JOBS);
+    Map<String, String> form;
+    try (ConsoleProcess first = ConsoleProcess.start(fixture.operatorUrl());
+        Connection other = fixture.connect()) {
+      form = confirmed(first);
+      other.setAutoCommit(false);
+      other
+          .createStatement()
+          .execute(
+              "SELECT FROM durable.work ORDER BY work_id OFFSET "
+                  + JOBS / 2
+                  + " LIMIT 1 FOR UPDATE");
+      CompletableFuture<?> request =
+          CompletableFuture.runAsync(() -> fixture.post(first.port(), "anna", "/work", form));
+      fixture.awaitLockedSession();
+
+      first.kill();
+
+      assertThat(request).failsWithin(Duration.ofMinutes(5));
+      assertThat(commands()).isBetween(1, JOBS - 1);
+      other.rollback();
+    }
+
+    try (ConsoleProcess second = ConsoleProcess.start(fixture.operatorUrl())) {
+      assertThat(fixture.post(second.port(), "anna", "/work", form).body())
+          .contains("10,000 jobs changed")
+          .doesNotContain("Refused jobs");
+    }
+
+    assertThat(commands()).isEqualTo(JOBS);
+    assertThat(
+            fixture.query(
+                "SELECT count(*) || ' ' || count(DISTINCT work_id) FROM durable.work_event"
+                    + " WHERE event = 'retry' AND actor = 'anna'"))
+        .isEqualTo(JOBS + " " + JOBS);
+    assertThat(fixture.query("SELECT count(*) FROM durable.dispatch WHERE state = 'ready'"))
+        .isEqualTo(String.valueOf(JOBS));
+  }
+
+  /** Returns the confirmation form of the preview page. */
+  private Map<String, String> confirmed(ConsoleProcess console) {
+    Map<String, String> choice = ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));
+    choice.put("action", "retry");
+    choice.put("reason", "the new version can read them");
+    HttpResponse<String> preview = fixture.post(console.port(), "anna", "/work", choice);
+    assertThat(preview.body()).contains("10,000 jobs would change");
+    return ConsoleFixture.form(preview);
+  }
+
+  /** Counts the stored commands, one per changed job. */
+  private int commands() {
+    return Integer.parseInt(fixture.query("SELECT count(*) FROM durable.operator_command"));
+  }
+}
