@@ -1,6 +1,6 @@
 import org.jspecify.annotations.NullMarked;
 
-/** A shop that charges cards, with nothing but the published artifacts. */
+/** An example shop that depends only on the published artifacts. */
 @NullMarked
 module dev.handofffence.shop {
   requires com.fasterxml.jackson.databind;
@@ -8,10 +8,10 @@ module dev.handofffence.shop {
   requires flyway.core;
   requires static org.jspecify;
 
-  // Jackson reads and makes the payload.
+  // Jackson accesses payloads by reflection.
   opens dev.handofffence.shop to
       com.fasterxml.jackson.databind;
 
-  // Flyway lists the scripts of a folder that is not open to everybody, and cannot read them.
+  // Flyway can read migrations only from an unconditionally open package.
   opens db.migration;
 }

@@ -84,6 +84,19 @@
       <version>${slf4j.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.example</groupId>
+      <artifactId>test-support</artifactId>
+      <version>1</version>
+      <scope>system</scope>
+      <systemPath>${test-support.jar}</systemPath>
+    </dependency>
+    <dependency>
+      <groupId>org.testcontainers</groupId>
+      <artifactId>testcontainers-postgresql</artifactId>
+      <version>${testcontainers.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

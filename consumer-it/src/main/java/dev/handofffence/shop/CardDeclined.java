@@ -1,6 +1,6 @@
 package dev.handofffence.shop;
 
-/** The provider's proof that nothing was charged. */
+/** The provider declined the card and charged nothing. */
 public final class CardDeclined extends Exception {
 
   private static final long serialVersionUID = 1L;

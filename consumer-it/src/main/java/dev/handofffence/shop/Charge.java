@@ -2,5 +2,5 @@ package dev.handofffence.shop;
 
 import java.util.UUID;
 
-/** Payload of a charge: the payload that waits in the queue. */
+/** The payload of a charge job. */
 record Charge(UUID orderId, int customerId, long cents) {}

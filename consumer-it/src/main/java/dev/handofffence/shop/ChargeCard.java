@@ -13,7 +13,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
 
-/** Charges the card of an order, and tells the order how that ended. */
+/** Charges the card for an order and records the result on the order. */
 record ChargeCard(PaymentProvider provider)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
@@ -34,7 +34,7 @@ record ChargeCard(PaymentProvider provider)
         .thenSend(key -> provider.charge(key, work.payload()));
   }
 
-  /** The lock keeps the answer true until the commit. */
+  /** The row lock blocks a revocation until the handoff commits. */
   private static boolean mayCharge(DSLContext tx, int customer) {
     return Boolean.TRUE.equals(
         tx.select(CUSTOMER.MAY_CHARGE)

@@ -6,7 +6,7 @@ import dev.handofffence.WorkQueue;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
-/** Takes orders: the order and its payment are both there, or neither. */
+/** Creates an order and enqueues its payment in one transaction. */
 record Orders(DSLContext db, WorkQueue queue) {
 
   UUID create(int customer, long cents) {

@@ -12,7 +12,7 @@ interface PaymentProvider {
    *
    * @return the provider's reference
    * @throws CardDeclined if nothing was charged
-   * @throws IOException if the answer was lost: nothing is known then
+   * @throws IOException if the outcome is unknown
    */
   String charge(UUID key, Charge charge) throws CardDeclined, IOException;
 }

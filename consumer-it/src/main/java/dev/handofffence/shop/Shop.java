@@ -6,12 +6,12 @@ import dev.handofffence.worker.Worker;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 
-/** Sets the shop up on a pool of connections. */
+/** Sets up the shop's database. */
 final class Shop {
 
   private Shop() {}
 
-  /** Migrates the tables of the shop and those of the library; every process may do it. */
+  /** Migrates the shop's and the library's schemas. Safe to call from every process. */
   static void deploy(DataSource database) {
     Flyway.configure().dataSource(database).load().migrate();
     WorkStore.of(database).deploy();

@@ -9,12 +9,12 @@ import java.util.UUID;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.Test;
 
-/** The executor of the shop, with everything that can go wrong. */
+/** Verifies the shop's executor under fault injection. */
 @FenceTest
 class FailureModesTest {
 
   @Test
-  void noWayOut_chargesTwice(TestWorker worker, DSLContext db) {
+  void noFailureMode_chargesTwice(TestWorker worker, DSLContext db) {
     db.execute("insert into customer values (?, true)", CUSTOMER_1);
     FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
     worker.register(new ChargeCard((key, charge) -> bank.call(key)));

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** Follows a page of docs: writes its files, runs its commands, and compares what they say. */
+/** Executes a tutorial: writes its files, runs its commands and checks their output. */
 final class GettingStartedPage {
 
   private static final Path PAGES = Path.of("../docs");
@@ -19,9 +19,9 @@ final class GettingStartedPage {
       Pattern.compile("^```(\\w+) ?([^\n]*)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   /**
-   * A fenced block.
+   * A fenced code block.
    *
-   * @param file the file that the block is; empty for commands and what they print
+   * @param file the target file name; empty for commands and output
    */
   private record Block(String language, String file, String text) {}
 
@@ -35,11 +35,11 @@ final class GettingStartedPage {
   private final List<Block> blocks;
 
   /**
-   * Reads a page.
+   * Parses a tutorial.
    *
-   * @param name of its file
-   * @param folder the reader's empty one
-   * @param change what must be different for this reader, such as where the server is
+   * @param name the Markdown file name
+   * @param folder an empty project directory
+   * @param change adapts the text to the test environment, such as the server address
    */
   GettingStartedPage(String name, Path folder, UnaryOperator<String> change) throws IOException {
     this.folder = folder;
@@ -54,16 +54,16 @@ final class GettingStartedPage {
   /** Follows the page from top to bottom; returns the files that the reader has written. */
   List<Path> follow(Shell shell) throws Exception {
     List<Path> files = new ArrayList<>();
-    String said = "";
+    String output = "";
     for (Block block : blocks) {
       if (!block.file().isEmpty()) {
         files.add(write(block));
       } else if (block.language().equals("sh")) {
         for (String command : block.text().lines().toList()) {
-          said = shell.run(command);
+          output = shell.run(command);
         }
       } else {
-        assertThat(said.lines().map(String::strip))
+        assertThat(output.lines().map(String::strip))
             .containsSubsequence(block.text().lines().toList());
       }
     }

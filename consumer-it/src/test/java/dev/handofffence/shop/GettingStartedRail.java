@@ -21,13 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/getting-started.md and docs/spring.md to the letter, as {@code mvn -Pgetting-started
- * install} does: their files in an empty folder, their commands with the Maven, psql and curl of
- * this machine, the library from the local repository that it was installed into, a server that has
- * nothing yet. Only the ports are others.
+ * Runs docs/getting-started.md and docs/spring.md with real Maven, psql and curl against an empty
+ * server. Only the ports differ from the text. Run with {@code mvn -Pgetting-started install}.
  *
- * <p>{@code fence.rail.version} and {@code fence.rail.repository} say which version is meant and
- * where it was installed.
+ * <p>{@code fence.rail.version} and {@code fence.rail.repository} locate the installed library.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class GettingStartedRail {
@@ -35,8 +32,8 @@ class GettingStartedRail {
   @TempDir Path folder;
 
   @Test
-  void following_leadsToAChargedCard() throws Exception {
-    sayWhereTheLibraryIs();
+  void tutorial_chargesACard() throws Exception {
+    configureRepository();
     try (PostgresServer server = PostgresServer.startDurable()) {
       String port = port(server);
       GettingStartedPage page =
@@ -52,8 +49,8 @@ class GettingStartedRail {
   }
 
   @Test
-  void followingForSpring_leadsToAChargedCard() throws Exception {
-    sayWhereTheLibraryIs();
+  void springTutorial_chargesACard() throws Exception {
+    configureRepository();
     try (PostgresServer server = PostgresServer.startDurable()) {
       DSLContext admin = DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES);
       admin.execute("create role shop login password 'change-me'");
@@ -69,15 +66,15 @@ class GettingStartedRail {
                       .replace("localhost:8080", "localhost:" + web));
       assertThat(page.write()).hasSize(3);
 
-      Path said = folder.resolve("said.txt");
+      Path output = folder.resolve("output.txt");
       Process shop =
           shell(page.commands().get(0), Map.of("SERVER_PORT", web))
-              .redirectOutput(said.toFile())
+              .redirectOutput(output.toFile())
               .start();
       try {
-        String order = page.commands().get(1) + " || true"; // until the shop answers
-        until(shop, said, () -> run(order, Map.of()).endsWith("accepted"));
-        until(shop, said, () -> Files.readString(said).contains("Charged 1999 cents"));
+        String order = page.commands().get(1) + " || true"; // wait for the shop to start
+        until(shop, output, () -> run(order, Map.of()).endsWith("accepted"));
+        until(shop, output, () -> Files.readString(output).contains("Charged 1999 cents"));
       } finally {
         shop.descendants().forEach(ProcessHandle::destroy);
         shop.destroy();
@@ -86,11 +83,11 @@ class GettingStartedRail {
     }
   }
 
-  private static void until(Process process, Path said, Callable<Boolean> condition)
+  private static void until(Process process, Path output, Callable<Boolean> condition)
       throws Exception {
     while (!condition.call()) {
       assertThat(process.waitFor(1, TimeUnit.SECONDS))
-          .as(() -> "has ended: " + contents(said))
+          .as(() -> "has ended: " + contents(output))
           .isFalse();
     }
   }
@@ -114,8 +111,8 @@ class GettingStartedRail {
     }
   }
 
-  /** The commands stay as they are on the page; this is what a reader's own settings would say. */
-  private void sayWhereTheLibraryIs() throws Exception {
+  /** Points Maven to the installed library without changing the tutorial's commands. */
+  private void configureRepository() throws Exception {
     Files.createDirectories(folder.resolve(".mvn"));
     Files.writeString(
         folder.resolve(".mvn/maven.config"),
@@ -128,9 +125,9 @@ class GettingStartedRail {
 
   private String run(String command, Map<String, String> environment) throws Exception {
     Process process = shell(command, environment).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as("%s said: %s", command, said).isZero();
-    return said;
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as("%s printed: %s", command, output).isZero();
+    return output;
   }
 
   private ProcessBuilder shell(String command, Map<String, String> environment) {

@@ -18,16 +18,17 @@ import org.jooq.codegen.GenerationTool;
 import org.jooq.impl.DSL;
 import org.jooq.meta.jaxb.Configuration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Following docs/getting-started.md leads to a charged card. Here without Maven, and with other
- * names for login and database, since the server may be anybody's; {@link GettingStartedRail} does
- * it to the letter.
+ * Runs docs/getting-started.md without Maven, using unique role and database names because the
+ * server may be shared. {@link GettingStartedRail} runs the exact commands.
  */
 @Timeout(300)
+@Tag("slow")
 class GettingStartedTest {
 
   private static final Pattern GENERATOR =
@@ -40,13 +41,13 @@ class GettingStartedTest {
   private final String name = "shop_" + UUID.randomUUID().toString().substring(0, 8);
 
   @AfterEach
-  void removeDatabaseAndLogin() {
+  void dropDatabaseAndRole() {
     execute("DROP DATABASE IF EXISTS " + name + " WITH (FORCE)");
     execute("DROP ROLE IF EXISTS " + name);
   }
 
   @Test
-  void following_leadsToAChargedCard() throws Exception {
+  void tutorial_chargesACard() throws Exception {
     GettingStartedPage page = new GettingStartedPage("getting-started.md", folder, this::change);
 
     assertThat(page.follow(this::run)).hasSizeLessThanOrEqualTo(5);
@@ -79,7 +80,7 @@ class GettingStartedTest {
     DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES).execute(sql);
   }
 
-  /** Does what the plugin does with its configuration in the pom. */
+  /** Runs the jOOQ generator with the configuration from the tutorial's POM. */
   private void generateSources() throws Exception {
     String generator =
         GENERATOR
@@ -113,7 +114,7 @@ class GettingStartedTest {
     return folder.resolve("classes").toString();
   }
 
-  /** Without the shop of this module, which has migrations of its own. */
+  /** Excludes this module's classes, which contain unrelated migrations. */
   private static String libraries() {
     return Stream.of(WorkerProcess.classPath().split(File.pathSeparator))
         .filter(entry -> !Files.exists(Path.of(entry, "db")))
@@ -130,21 +131,20 @@ class GettingStartedTest {
     return run("java", Stream.of("-XX:TieredStopAtLevel=1", "-cp", classPath, mainClass));
   }
 
-  /** Runs a program of the JDK; returns what it printed. */
+  /** Runs a JDK tool and returns its output. */
   private static String run(String program, Stream<String> arguments) throws Exception {
     String file = Path.of(System.getProperty("java.home"), "bin", program).toString();
     Process process =
         new ProcessBuilder(Stream.concat(Stream.of(file), arguments).toList())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).isZero();
-    return said;
+    return output;
   }
 
-  /** A reader gets the versions that the library was built and tested with. */
   @Test
-  void versions_areThoseOfTheBuild() throws Exception {
+  void versions_matchTheBuild() throws Exception {
     String build = Files.readString(Path.of("../pom.xml"));
     String page = Files.readString(Path.of("../docs/getting-started.md"));
 

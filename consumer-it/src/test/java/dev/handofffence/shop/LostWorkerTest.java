@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Workers in processes of their own, killed or frozen while another one takes over. */
+/** Kills or suspends a worker process while another worker takes over its job. */
 @Timeout(300)
 class LostWorkerTest {
 
@@ -25,20 +25,20 @@ class LostWorkerTest {
 
   @ParameterizedTest
   @EnumSource
-  void orderOfAKilledWorker_isChargedOnceAndToldOnce(Point point) throws Exception {
+  void killedWorker_chargesAndCompletesOnce(Point point) throws Exception {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
     try (WorkerProcess worker = WorkerProcess.startAndStopAt(point, shop.name())) {
       worker.kill();
     }
-    assertThat(shop.told(order)).isEmpty();
+    assertThat(shop.completions(order)).isEmpty();
 
     shop.takeOver(order, bank);
 
     assertThat(bank.charges()).isOne();
-    assertThat(shop.told(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
   }
 
-  /** The provider gets one call: nothing depends on its keys here. */
+  /** The provider receives one call, so the result does not depend on deduplication. */
   @Test
   void workerFrozenBeforeItsCheck_doesNotChargeAgain() throws Exception {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
@@ -47,10 +47,10 @@ class LostWorkerTest {
       shop.takeOver(order, bank);
       assertThat(bank.calls()).isOne();
 
-      worker.wakeUp();
+      worker.resume();
     }
 
     assertThat(bank.calls()).isOne();
-    assertThat(shop.told(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
   }
 }

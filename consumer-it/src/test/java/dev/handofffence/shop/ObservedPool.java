@@ -12,13 +12,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
-/** A pool that knows how many connections the current thread has. */
+/** A pool that counts the connections held by each thread. */
 final class ObservedPool implements DataSource, AutoCloseable {
 
   private final HikariDataSource pool;
   private final ThreadLocal<Integer> held = ThreadLocal.withInitial(() -> 0);
   private final Set<Thread> executors = ConcurrentHashMap.newKeySet();
-  private volatile boolean secondWasTaken;
+  private volatile boolean nestedAcquisition;
 
   ObservedPool(DataSource login, int size) {
     HikariConfig config = new HikariConfig();
@@ -27,7 +27,7 @@ final class ObservedPool implements DataSource, AutoCloseable {
     this.pool = new HikariDataSource(config);
   }
 
-  /** Says that this thread runs an executor: the worker's own keep connections of their own. */
+  /** Marks the current thread as an executor thread. Other threads are not checked. */
   void watchThisThread() {
     executors.add(Thread.currentThread());
   }
@@ -36,14 +36,14 @@ final class ObservedPool implements DataSource, AutoCloseable {
     return held.get();
   }
 
-  /** Returns whether an executor has ever asked for a connection while it had another. */
-  boolean secondWasTaken() {
-    return secondWasTaken;
+  /** Returns whether an executor requested a connection while holding another. */
+  boolean nestedAcquisition() {
+    return nestedAcquisition;
   }
 
   @Override
   public Connection getConnection() throws SQLException {
-    secondWasTaken |= held.get() > 0 && executors.contains(Thread.currentThread());
+    nestedAcquisition |= held.get() > 0 && executors.contains(Thread.currentThread());
     Connection connection = pool.getConnection();
     held.set(held.get() + 1);
     return (Connection)

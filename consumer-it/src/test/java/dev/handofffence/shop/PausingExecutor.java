@@ -9,10 +9,10 @@ import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
 
 /**
- * The shop's own executor, on a machine that stands still before and after it.
+ * Wraps the shop's executor with hooks that can pause it.
  *
- * @param before runs when a worker has the Work and has asked nothing yet
- * @param after runs when the provider has been called and the worker does not know it yet
+ * @param before runs after the claim, before the handoff
+ * @param after runs after the provider call, before the outcome is recorded
  */
 record PausingExecutor(ChargeCard executor, Runnable before, Runnable after)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {

@@ -37,7 +37,7 @@ class PlainFlywayTest {
 
   private final PostgresServer server = PostgresServer.shared();
   private final String name = server.createDatabase("empty", superuser -> {});
-  private final DataSource login = ShopDatabase.createLogin(server.superuser(name));
+  private final DataSource login = ShopDatabase.createRole(server.superuser(name));
   private final DSLContext db = DSL.using(login, SQLDialect.POSTGRES);
   private final WorkStore store = WorkStore.of(login);
 

@@ -35,13 +35,13 @@ final class ShopDatabase implements AutoCloseable {
     server.recordSession(login);
   }
 
-  /** Returns the login of the shop: the only one, and no superuser. */
+  /** Connects as the shop's only role, which is not a superuser. */
   static DataSource login(String database) {
     return PostgresServer.shared().dataSource(database, LOGIN, PASSWORD);
   }
 
   /** Creates the role of the shop and lets it run migrations. */
-  static DataSource createLogin(DataSource superuser) {
+  static DataSource createRole(DataSource superuser) {
     DSLContext admin = DSL.using(superuser, SQLDialect.POSTGRES);
     admin.execute(
         """
@@ -62,29 +62,26 @@ final class ShopDatabase implements AutoCloseable {
   }
 
   private static void deploy(DataSource superuser) throws SQLException {
-    DataSource login = createLogin(superuser);
+    DataSource login = createRole(superuser);
     Shop.deploy(login);
     DSLContext shop = DSL.using(login, SQLDialect.POSTGRES);
     shop.insertInto(CUSTOMER).values(CUSTOMER_1, true).values(CUSTOMER_2, false).execute();
-    // Each row is one time that an order was told.
-    shop.execute("CREATE TABLE told (order_id uuid, payment text)");
+    // Records one row per committed completion callback.
+    shop.execute("CREATE TABLE completions (order_id uuid, payment text)");
     shop.execute(
-        "CREATE RULE told AS ON UPDATE TO orders DO ALSO INSERT INTO told VALUES (NEW.id, NEW.payment)");
+        "CREATE RULE completions AS ON UPDATE TO orders DO ALSO INSERT INTO completions VALUES (NEW.id, NEW.payment)");
   }
 
   String name() {
     return name;
   }
 
-  /** Lets a worker run what is due, tell of ends, and stop. */
+  /** Runs due jobs and completion callbacks. */
   void runOnce(PaymentProvider provider) {
     Worker.builder(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
   }
 
-  /**
-   * Lets other workers run the Work of a worker that is dead or frozen, until an order has been
-   * told. Each round lets the time pass that leases and pauses take.
-   */
+  /** Recovers the job of a killed or suspended worker and runs it until the order is updated. */
   void takeOver(UUID order, PaymentProvider provider) {
     for (int round = 0; round < 10 && payment(order) == null; round++) {
       passTime();
@@ -92,7 +89,7 @@ final class ShopDatabase implements AutoCloseable {
     }
   }
 
-  /** Lets the time pass that leases and pauses take. */
+  /** Expires all leases and retry delays. */
   void passTime() {
     DSLContext admin = DSL.using(server.superuser(name), SQLDialect.POSTGRES);
     admin.execute(
@@ -101,7 +98,7 @@ final class ShopDatabase implements AutoCloseable {
     admin.execute("UPDATE durable.dispatch SET due_at = clock_timestamp() WHERE state = 'ready'");
   }
 
-  /** Returns how the payment of an order ended, as the order knows it; null until then. */
+  /** Returns the order's payment status, or null if the job has not finished. */
   String payment(UUID order) {
     return db.fetchValue(ORDERS.PAYMENT, ORDERS.ID.eq(order));
   }
@@ -110,9 +107,9 @@ final class ShopDatabase implements AutoCloseable {
     return db.fetchValue(ORDERS.REFERENCE, ORDERS.ID.eq(order));
   }
 
-  /** Returns what an order was told, once for each time. */
-  List<String> told(UUID order) {
-    return db.fetch("SELECT payment FROM told WHERE order_id = ?", order)
+  /** Returns the status written by each completion callback for the order. */
+  List<String> completions(UUID order) {
+    return db.fetch("SELECT payment FROM completions WHERE order_id = ?", order)
         .getValues(0, String.class);
   }
 

@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** An executor that anyone can write is a short one. */
+/** Keeps the minimal integration short. */
 class ShopSizeTest {
 
   private static final Path SOURCES = Path.of("src/main/java/dev/handofffence/shop");
   private static final Pattern NOT_CODE = Pattern.compile("\\s*(//|/?\\*|import |package ).*|\\s*");
 
   @Test
-  void executorAcceptingAndGlue_haveAtMostSixtyLines() throws IOException {
+  void integration_hasAtMostSixtyLines() throws IOException {
     long lines = 0;
     for (String file : List.of("Charge", "ChargeCard", "Orders", "Shop")) {
       lines +=

@@ -32,7 +32,7 @@ class ShopTest {
     shop.close();
   }
 
-  /** The rail packed builds the shop once more without its module descriptor. */
+  /** The packed rail also builds the shop without its module descriptor. */
   @Test
   void shop_isAModuleUnlessOnTheClassPath() {
     boolean modular = !"false".equals(System.getProperty("fence.modular"));
@@ -42,12 +42,12 @@ class ShopTest {
   }
 
   @Test
-  void order_isChargedAndTold() {
+  void order_isChargedAndUpdated() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
 
     shop.runOnce(bank);
 
-    assertThat(shop.told(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
     assertThat(shop.reference(order)).startsWith("ch_");
     assertThat(bank.calls()).isOne();
   }
@@ -67,7 +67,7 @@ class ShopTest {
       List.of(1, 2, 3).forEach(cents -> shop.orders.create(CUSTOMER_1, cents));
       assertThat(charged.await(5, TimeUnit.MINUTES)).isTrue();
       while (!worker.health().isHealthy()) {
-        Thread.sleep(100); // between two looks: on a busy machine a step may take long
+        Thread.sleep(100); // poll interval
       }
     }
 
@@ -75,17 +75,17 @@ class ShopTest {
   }
 
   @Test
-  void customerWithoutAuthorisation_isNotCharged() {
+  void unauthorizedCustomer_isNotCharged() {
     UUID order = shop.orders.create(CUSTOMER_2, 1999);
 
     shop.runOnce(bank);
 
-    assertThat(shop.told(order)).containsExactly("FAILED");
+    assertThat(shop.completions(order)).containsExactly("FAILED");
     assertThat(bank.calls()).isZero();
   }
 
   @Test
-  void declinedCard_endsTheWork() {
+  void declinedCard_failsTheJob() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
 
     shop.runOnce(
@@ -93,26 +93,26 @@ class ShopTest {
           throw new CardDeclined();
         });
 
-    assertThat(shop.told(order)).containsExactly("FAILED");
+    assertThat(shop.completions(order)).containsExactly("FAILED");
     assertThat(shop.queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow().code())
         .contains("card_declined");
   }
 
   @Test
-  void lostAnswer_isAskedForAgainWithTheSameKey() {
+  void lostResponse_isRetriedWithTheSameKey() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
     shop.runOnce(
         (key, charge) -> {
           bank.charge(key, charge);
-          throw new IOException("the answer was lost");
+          throw new IOException("the response was lost");
         });
-    assertThat(shop.told(order)).isEmpty();
+    assertThat(shop.completions(order)).isEmpty();
 
     shop.takeOver(order, bank);
 
     assertThat(bank.calls()).isEqualTo(2);
     assertThat(bank.charges()).isOne();
-    assertThat(shop.told(order)).containsExactly("SUCCEEDED");
+    assertThat(shop.completions(order)).containsExactly("SUCCEEDED");
   }
 
   @Test
@@ -126,7 +126,7 @@ class ShopTest {
     assertThat(bank.calls()).isZero();
   }
 
-  /** The types of the view are generated with those of the shop. */
+  /** The view's jOOQ types are generated together with the shop's. */
   @Test
   void orders_canBeJoinedWithTheStateOfTheirPayments() {
     UUID paid = shop.orders.create(CUSTOMER_1, 1999);

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Ten connections for everything: the worker itself, eight executors, and the orders. */
+/** The worker, eight executors and the application share ten connections. */
 class SmallPoolTest {
 
   private static final int ORDERS = 40;
@@ -41,7 +41,7 @@ class SmallPoolTest {
       }
 
       assertThat(chargedWithAConnection).hasValue(0);
-      assertThat(pool.secondWasTaken()).isFalse();
+      assertThat(pool.nestedAcquisition()).isFalse();
     }
   }
 }

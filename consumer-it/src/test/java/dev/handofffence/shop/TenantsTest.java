@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two tenants in one database, each with a scope of its own. */
+/** Two tenants share a database, with one scope each. */
 class TenantsTest {
 
   private final ShopDatabase shop = new ShopDatabase();
@@ -36,7 +36,7 @@ class TenantsTest {
   }
 
   @Test
-  void work_isFoundByItsOwnTenantAlone() {
+  void job_isVisibleOnlyInItsScope() {
     books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
 
     assertThat(books.find(ChargeCard.CONTRACT, "order-1")).isPresent();
@@ -44,11 +44,11 @@ class TenantsTest {
   }
 
   @Test
-  void publishedView_showsTheNamedTenantAlone() {
+  void publishedView_showsOnlyTheCurrentScope() {
     books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
     toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-2", charge));
 
-    assertThat(shop.db.fetchValues(WORK_STATUS.KEY)).as("no tenant is named").isEmpty();
+    assertThat(shop.db.fetchValues(WORK_STATUS.KEY)).as("no scope is set").isEmpty();
     assertThat(keysOf("books")).containsExactly("order-1");
     assertThat(keysOf("toys")).containsExactly("order-2");
   }

@@ -23,10 +23,10 @@ import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
 import org.jooq.impl.DSL;
 
-/** A worker in a process of its own, which stops at one point until it is told to go on. */
+/** A worker in a child JVM that pauses at a given point until resumed. */
 final class WorkerProcess implements AutoCloseable {
 
-  /** Where a worker can be while it runs one Work, in this order. */
+  /** Pause points, in execution order. */
   enum Point {
     CLAIMED,
     HANDOFF_NOT_COMMITTED,
@@ -70,7 +70,7 @@ final class WorkerProcess implements AutoCloseable {
     return builder;
   }
 
-  /** The tests may run as a module, whose classes are in several places. */
+  /** A modular test run spreads its classes over several paths. */
   static String classPath() {
     return Stream.of(
             folderOf("/" + WorkerProcess.class.getName().replace('.', '/') + ".class"),
@@ -95,20 +95,20 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   private void await(String line) throws IOException {
-    for (String said = output.readLine(); !line.equals(said); said = output.readLine()) {
-      if (said == null) {
-        throw new IllegalStateException("The worker ended before " + line);
+    for (String output = output.readLine(); !line.equals(output); output = output.readLine()) {
+      if (output == null) {
+        throw new IllegalStateException("The worker exited before " + line);
       }
     }
   }
 
-  /** Stops all threads of the process, as a moved virtual machine does. */
+  /** Suspends the process, simulating a virtual machine pause. */
   void freeze() throws IOException, InterruptedException {
     signal("-STOP");
   }
 
-  /** Lets a frozen process run to its end. */
-  void wakeUp() throws IOException, InterruptedException {
+  /** Resumes the process and waits for it to exit. */
+  void resume() throws IOException, InterruptedException {
     signal("-CONT");
     process.outputWriter(StandardCharsets.UTF_8).append("go on\n").flush();
     await("done");
@@ -128,9 +128,9 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /**
-   * Runs one Work.
+   * Runs one job.
    *
-   * @param args the point to stop at, and the database
+   * @param args the pause point and the database name
    */
   public static void main(String[] args) {
     Point stop = Point.valueOf(args[0]);
@@ -165,7 +165,7 @@ final class WorkerProcess implements AutoCloseable {
     }
   }
 
-  /** The first transaction is the handoff; in the second the order is told. */
+  /** The first transaction is the handoff; the second is the completion callback. */
   private static final class Stopping implements TransactionRunner {
 
     private final DSLContext db;

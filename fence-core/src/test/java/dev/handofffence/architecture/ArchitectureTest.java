@@ -40,7 +40,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.jooq.DSLContext;
 
-/** What a package may know, and what only one package may do. */
+/** Enforces package dependencies and responsibilities. */
 @AnalyzeClasses(
     packages = "dev.handofffence",
     importOptions = ArchitectureTest.OnlyTheLibrary.class)
@@ -51,7 +51,7 @@ class ArchitectureTest {
   private static final String SQL = BASE + ".internal.sql..";
   private static final String TRANSACTION = BASE + ".internal.jdbc..";
 
-  /** The tests, their helpers and the generated types share the base package's name. */
+  /** Excludes tests, test support and generated types, which share the base package. */
   static final class OnlyTheLibrary implements ImportOption {
 
     private static final String CLASSES =
@@ -63,7 +63,7 @@ class ArchitectureTest {
     }
   }
 
-  /** Their static methods make internal parts; nothing else that is public knows of any. */
+  /** The only public types that may depend on internal packages. */
   private static final DescribedPredicate<JavaClass> ENTRY_POINTS =
       JavaClass.Predicates.belongToAnyOf(
           WorkQueue.class,
@@ -76,7 +76,7 @@ class ArchitectureTest {
           AuditInfo.class);
 
   @ArchTest
-  static final ArchRule exportedPackages_knowNothingOfInternalOnes =
+  static final ArchRule exportedPackages_doNotDependOnInternals =
       noClasses()
           .that(resideOutsideOfPackage(INTERNAL).and(DescribedPredicate.not(ENTRY_POINTS)))
           .should()
@@ -93,7 +93,7 @@ class ArchitectureTest {
           .ignoreDependency(ENTRY_POINTS, resideInAPackage(INTERNAL));
 
   @ArchTest
-  static final ArchRule sql_isWrittenInClassesThatSaySo =
+  static final ArchRule sql_isDefinedInSqlClasses =
       noClasses()
           .that()
           .haveSimpleNameNotEndingWith("Sql")
@@ -103,7 +103,7 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.jooq.impl.DSL");
 
-  /** Transactions are begun with it, and it is handed to the application. */
+  /** DSLContext is used only to start transactions and to pass them to the application. */
   @ArchTest
   static final ArchRule dslContexts_areForTheApplication =
       noClasses()
@@ -127,9 +127,9 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.sql.Statement");
 
-  /** Compiled with one version of jOOQ they do not link with another; Existence stands in. */
+  /** These methods are not binary compatible across jOOQ versions. Use JooqCompat. */
   @ArchTest
-  static final ArchRule methodsThatJooqHasChanged_areNotCalled =
+  static final ArchRule incompatibleJooqMethods_areNotCalled =
       noClasses()
           .should()
           .accessTargetWhere(
@@ -165,11 +165,11 @@ class ArchitectureTest {
           .accessTargetWhere(startsAThread());
 
   @ArchTest
-  static final ArchRule theDatabasesClock_isTheOnlyOne =
+  static final ArchRule jvmClock_isNotUsed =
       noClasses().should().accessTargetWhere(readsTheJvmsClock());
 
   @ArchTest
-  static final ArchRule classes_areFinalUnlessMadeToBeExtended =
+  static final ArchRule classes_areFinal =
       classes()
           .that()
           .areTopLevelClasses()

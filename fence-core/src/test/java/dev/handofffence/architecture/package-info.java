@@ -1,4 +1,4 @@
-/** Rules about the code itself. */
+/** Architecture rules and the public API snapshot. */
 @NullMarked
 package dev.handofffence.architecture;
 

@@ -5,31 +5,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Compares the API with what was published, as the release after this one will: what is equal
- * passes, and what lacks a method does not.
- */
+/** Checks the API compatibility gate: an unchanged API passes and a removed method fails. */
 record ApiBaseline(RailRun run, Publication publication) {
 
-  /**
-   * Any later version: with the published one itself, Maven would compare the build with itself.
-   */
+  /** Must differ from the published version, or Maven compares the build with itself. */
   private static final String NEXT = "0.1.1";
 
-  /** A public method that nothing in the library calls, so that it compiles without it. */
+  /** Declares a public method that can be hidden without breaking compilation. */
   private static final String CLASS = "fence-core/src/main/java/dev/handofffence/Problem.java";
 
   private static final String METHOD = "URI docs()";
   private static final String REASON = "binary incompatible changes found";
 
-  /** Changes the published source; nothing else can be done with it afterwards. */
+  /** Modifies the source copy, so this must be the last step that uses it. */
   void compare() throws IOException {
     run.maven("api, unchanged", publication.source(), arguments());
     removeMethod();
     String step = "api without a method";
     boolean passes = run.tryMaven(step, publication.source(), arguments()) == 0;
     if (passes || !Files.readString(run.log(step)).contains(REASON)) {
-      throw new RailException(step + " is not refused for it");
+      throw new RailException(step + " was not reported as incompatible");
     }
   }
 

@@ -4,27 +4,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** What must be true before a rail starts, and of what it has seen. */
+/** Preconditions and postconditions of rails. Each throws {@link RailException} on failure. */
 final class Conditions {
 
   private Conditions() {}
 
-  /** Fails where the JDK that runs this is older. */
-  static void needJdk(int feature) {
+  static void requireJdk(int feature) {
     int here = Runtime.version().feature();
     if (here < feature) {
       throw new RailException("needs JDK " + feature + " or newer in JAVA_HOME; this is " + here);
     }
   }
 
-  /** Fails where a program is not on the path. */
-  static void needProgram(String name, String argument) {
+  static void requireProgram(String name, String argument) {
     if (Processes.output(java.nio.file.Path.of("."), name, argument) == null) {
-      throw new RailException("needs the program '" + name + "' on the PATH; it is not there");
+      throw new RailException("needs the program '" + name + "' on the PATH");
     }
   }
 
-  /** Fails where no test has run or one has not passed. */
+  /** Requires at least one test and no failures. */
   static void allPassed(RailRun run) {
     TestCounts tests = run.tests();
     if (tests.run() == 0 || tests.failed() + tests.errors() > 0) {
@@ -32,20 +30,19 @@ final class Conditions {
     }
   }
 
-  /** Fails where a test was skipped: it has proven nothing. */
   static void noneSkipped(RailRun run) {
     if (run.tests().skipped() > 0) {
       throw new RailException("tests were skipped: " + run.tests());
     }
   }
 
-  /** Fails where tests have used no server, or one that does not have this fact. */
+  /** Requires at least one server, and a matching property on every server. */
   static void everyServer(RailRun run, String fact, String pattern) {
     require(run.servers(), fact, pattern);
   }
 
-  /** The same for the servers that tests share, without those that one test has for itself. */
-  static void serverOfAllTests(RailRun run, String fact, String pattern) {
+  /** Like {@link #everyServer}, but ignores servers dedicated to one test. */
+  static void everySharedServer(RailRun run, String fact, String pattern) {
     require(
         run.servers().stream().filter(server -> !"one test".equals(server.get("users"))).toList(),
         fact,
@@ -54,7 +51,7 @@ final class Conditions {
 
   private static void require(List<Map<String, String>> servers, String fact, String pattern) {
     if (servers.isEmpty()) {
-      throw new RailException("no test has said which server it used");
+      throw new RailException("no test recorded its server");
     }
     for (Map<String, String> server : servers) {
       String value = Objects.toString(server.get(fact));

@@ -6,8 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What the user sees: a line for each step, and the end of the output of one that failed. */
-@SuppressWarnings("SystemOut") // a program for the command line
+/** Prints one line per step, and the log tail of a failed step. */
+@SuppressWarnings("SystemOut") // command-line output
 final class Console {
 
   private static final int TAIL = 40;

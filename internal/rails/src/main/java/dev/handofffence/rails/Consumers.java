@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Applications that know the library from a repository alone. */
+/** Builds applications that resolve the library from a Maven repository. */
 final class Consumers {
 
   private static final String TEST = "src/test/java/dev/handofffence/shop/";
 
-  /** Tests of a page of this repository, which a stranger does not have. */
-  private static final List<String> OF_THE_PAGE =
+  /** Tutorial tests, which need this repository's docs directory. */
+  private static final List<String> TUTORIAL_TESTS =
       List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
 
   private final RailRun run;
@@ -30,21 +30,25 @@ final class Consumers {
     arguments.addAll(versions.asArguments());
     arguments.add("-Dmaven.repo.local=" + repository.folder());
     arguments.add("-Dfence.version=" + repository.version());
+    // The unpublished test support only starts PostgreSQL; it does not depend on the library.
+    String testSupport =
+        "internal/test-support/target/test-support-" + repository.version() + ".jar";
+    arguments.add("-Dtest-support.jar=" + source.resolve(testSupport));
+    arguments.add("-Dfence.test.server=embedded");
     arguments.add("-Dfence.facts=" + run.facts());
   }
 
   /**
-   * Builds and tests the application of consumer-it.
+   * Builds and tests consumer-it.
    *
-   * @param modular as a module, or else on the class path
-   * @param more arguments, which beat the usual versions
+   * @param modular whether to use the module path
+   * @param more additional Maven arguments, which override the defaults
    */
   void application(String name, boolean modular, String... more) throws IOException {
     Path project = run.path(name.replaceAll("\\W+", "-"));
     Folders.copy(application.resolve("src"), project.resolve("src"));
-    Folders.copy(packed.resolve("server"), project);
     Folders.copy(packed.resolve("application"), project);
-    for (String test : OF_THE_PAGE) {
+    for (String test : TUTORIAL_TESTS) {
       Files.delete(project.resolve(TEST + test + ".java"));
     }
     if (!modular) {
@@ -58,7 +62,6 @@ final class Consumers {
   /** Builds and tests an application that has no jOOQ in its code. */
   void plain() throws IOException {
     Path project = run.path("plain");
-    Folders.copy(packed.resolve("server"), project);
     Folders.copy(packed.resolve("plain"), project);
     verify("consumer plain", project);
   }
@@ -71,7 +74,7 @@ final class Consumers {
     }
   }
 
-  /** Returns the folder with what is special about packed consumers. */
+  /** Returns the directory of the consumer project templates. */
   Path packed() {
     return packed;
   }

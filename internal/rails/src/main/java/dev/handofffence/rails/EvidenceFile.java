@@ -8,9 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * The evidence of one rail on disk. What is written first says pending, and each later state
- * replaces the whole file at once: a run that was killed is never read as passed, and neither is
- * half a file.
+ * A rail's evidence file. It starts as pending and is replaced atomically, so an interrupted run
+ * never appears to have passed.
  */
 final class EvidenceFile {
 
@@ -19,10 +18,6 @@ final class EvidenceFile {
 
   private final Path file;
 
-  /**
-   * @param folder is made if it is not there
-   * @param rail name of the rail, and of its file
-   */
   EvidenceFile(Path folder, String rail) {
     this.file = folder.resolve(rail + ".json");
   }
@@ -31,7 +26,7 @@ final class EvidenceFile {
     return file;
   }
 
-  void write(Proof evidence) throws IOException {
+  void write(Evidence evidence) throws IOException {
     Files.createDirectories(file.getParent());
     Path next = file.resolveSibling(file.getFileName() + ".next");
     Files.writeString(next, JSON.writeValueAsString(evidence) + '\n');

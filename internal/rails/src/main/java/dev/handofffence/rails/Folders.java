@@ -22,7 +22,7 @@ final class Folders {
     }
   }
 
-  /** Copies a file, or what is in a folder, over what is there. */
+  /** Copies a file or a directory's contents, overwriting existing files. */
   static void copy(Path from, Path to) throws IOException {
     for (Path file : files(from, path -> true)) {
       Path target = to.resolve(from.relativize(file).toString());
@@ -31,7 +31,7 @@ final class Folders {
     }
   }
 
-  /** Returns the files at any depth, in the order of their names. */
+  /** Lists matching files recursively, sorted by path. */
   static List<Path> files(Path folder, Predicate<Path> wanted) throws IOException {
     return paths(folder, wanted.and(Files::isRegularFile)).stream().sorted().toList();
   }

@@ -5,9 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Publishes the library under a version that has never existed into an empty repository, and then
- * follows docs/getting-started.md and docs/spring.md to the letter in empty folders: their files,
- * their commands, and what they must have said.
+ * Publishes a unique version to an empty repository and runs docs/getting-started.md and
+ * docs/spring.md against it.
  */
 record GettingStartedRail(Versions versions) implements Rail {
 
@@ -18,13 +17,13 @@ record GettingStartedRail(Versions versions) implements Rail {
 
   @Override
   public void run(RailRun run) throws IOException {
-    Conditions.needProgram("psql", "--version");
-    Conditions.needProgram("curl", "--version");
+    Conditions.requireProgram("psql", "--version");
+    Conditions.requireProgram("curl", "--version");
     Publication publication = Publication.publish(run, versions);
     Path source = publication.source();
     Repository repository = publication.repository();
     try {
-      run.maven("follow the pages", source, follow(run, repository));
+      run.maven("run the tutorials", source, follow(run, repository));
     } finally {
       run.gather(source);
     }
@@ -33,7 +32,7 @@ record GettingStartedRail(Versions versions) implements Rail {
     Conditions.noneSkipped(run);
   }
 
-  /** What the pages need of this build is its test alone: nothing else is installed anywhere. */
+  /** Runs only the tutorial tests and installs nothing. */
   private static List<String> follow(RailRun run, Repository repository) {
     return List.of(
         "install",

@@ -6,25 +6,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Starts the Maven that started the rail, on the same JDK. */
+/** Launches child builds with the current Maven installation and JDK. */
 final class MavenLauncher {
 
   private static final boolean WINDOWS = System.getProperty("os.name").startsWith("Windows");
 
   private final Path home;
-  private final List<String> always;
+  private final List<String> commonArguments;
   private final Map<String, String> environment = new LinkedHashMap<>();
 
-  /**
-   * @param home of Maven
-   * @param always arguments of every call
-   */
-  MavenLauncher(Path home, List<String> always) {
+  MavenLauncher(Path home, List<String> commonArguments) {
     this.home = home;
-    this.always = List.copyOf(always);
+    this.commonArguments = List.copyOf(commonArguments);
   }
 
-  /** Sets a variable for the processes to come; an empty value takes it away. */
+  /** Sets an environment variable for later builds. An empty value unsets it. */
   void setVariable(String name, String value) {
     environment.put(name, value);
   }
@@ -33,12 +29,12 @@ final class MavenLauncher {
     List<String> command = new ArrayList<>();
     command.add(home.resolve("bin").resolve(WINDOWS ? "mvn.cmd" : "mvn").toString());
     command.addAll(List.of("-B", "-ntp", "-Dstyle.color=never"));
-    command.addAll(always);
+    command.addAll(commonArguments);
     command.addAll(arguments);
     ProcessBuilder process = new ProcessBuilder(command).directory(directory.toFile());
     Map<String, String> variables = process.environment();
     variables.put("JAVA_HOME", System.getProperty("java.home"));
-    // The trespassers are judged by the words of the compiler.
+    // The encapsulation check matches English compiler messages.
     variables.merge("MAVEN_OPTS", "-Duser.language=en", (given, english) -> given + ' ' + english);
     environment.forEach(
         (name, value) -> {
@@ -51,7 +47,7 @@ final class MavenLauncher {
     return Processes.run(process, log);
   }
 
-  /** Returns what evidence says about machine and tools. */
+  /** Describes the machine and tools for the evidence file. */
   Map<String, String> system() {
     Map<String, String> system = new LinkedHashMap<>();
     system.put("java", System.getProperty("java.vm.version"));

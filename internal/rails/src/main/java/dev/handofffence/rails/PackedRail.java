@@ -3,9 +3,8 @@ package dev.handofffence.rails;
 import java.io.IOException;
 
 /**
- * Packs the library under a version that has never existed, publishes it into an empty repository,
- * and builds and runs applications that have nothing else of this source tree. What was published
- * is the baseline of the API's next version.
+ * Publishes a unique version to an empty repository, then checks consumer applications,
+ * encapsulation and the API compatibility gate against it.
  */
 record PackedRail(Versions versions) implements Rail {
 
@@ -21,7 +20,7 @@ record PackedRail(Versions versions) implements Rail {
     consumers.application("modular", true);
     consumers.application("classpath", false);
     consumers.plain();
-    new Trespassers(run, consumers).attempt();
+    new EncapsulationCheck(run, consumers).attempt();
     new ApiBaseline(run, publication).compare();
     publication.repository().requireOnlyWhatIsPublished();
     Conditions.allPassed(run);

@@ -5,21 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * The oldest supported driver: in an application that has the library as it is published, which was
- * built with the newest, and under the library's own tests of whatever the driver has a part in.
- */
+/** Runs a consumer application and the library's tests on the oldest supported pgjdbc. */
 record PgjdbcRail(Versions versions) implements Rail {
 
-  /** All that sends scripts, counts round trips, cancels, or reads what the driver knows. */
+  /** Excludes tests that do not depend on the driver. */
   private static final String TESTS =
-      "dev/handofffence/handoff/*Test,dev/handofffence/acceptance/*Test,"
-          + "dev/handofffence/runtime/*Test,dev/handofffence/operator/*Test,"
-          + "dev/handofffence/work/*Test,dev/handofffence/administration/*Test,"
-          + "dev/handofffence/surface/*Test,"
-          + "dev/handofffence/internal/**/*Test";
+      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*";
 
-  /** What is refused with this driver; that it is, is tested. */
+  /** Tags tests of a mode that the library rejects on this driver version. */
   private static final String REFUSED = "autosave";
 
   @Override

@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Programs that a rail starts; they do not outlive it. */
+/** Runs child processes and stops them when the rail exits. */
 final class Processes {
 
   private Processes() {}
 
-  /** Runs a program to its end, with its output in a file. */
+  /** Runs a command, writes its output to a log and returns its exit code. */
   static int run(ProcessBuilder command, Path log) {
     try {
       Process running =
@@ -37,7 +37,7 @@ final class Processes {
     running.destroy();
   }
 
-  /** Returns what a small program prints, or null where it is missing or fails. */
+  /** Returns a program's output, or null if it is missing or fails. */
   static @Nullable String output(Path folder, String program, String... arguments) {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(List.of(arguments));

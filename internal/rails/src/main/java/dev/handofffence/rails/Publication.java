@@ -17,14 +17,14 @@ record Publication(Path source, Repository repository) {
 
   private static final DateTimeFormatter STAMP = DateTimeFormatter.ofPattern("yyyyMMddHHmmss");
 
-  /** Publishes the source tree under a version that has never existed, into an empty repository. */
+  /** Publishes the source tree to an empty repository under a unique version. */
   static Publication publish(RailRun run, Versions versions) throws IOException {
     String base = versions.get("revision").replace("-SNAPSHOT", "");
     String stamp = STAMP.format(ZonedDateTime.now(ZoneOffset.UTC));
     return publish(run, "source", "repository", base + "-packed." + stamp);
   }
 
-  /** Publishes the source tree under a version, building it in one folder of the run. */
+  /** Builds a copy of the source tree and publishes it under the given version. */
   static Publication publish(RailRun run, String folder, String into, String version)
       throws IOException {
     Console.say("  version " + version);
@@ -42,13 +42,13 @@ record Publication(Path source, Repository repository) {
         "-Prelease",
         "-Dmaven.test.skip",
         "-Drevision=" + repository.version(),
-        // Names that can never lead anywhere (RFC 2606), for the poms of a version that stays here.
+        // Reserved domain (RFC 2606), because this version is only published locally.
         "-Drelease.url=https://handoff-fence.invalid",
         "-Drelease.scm=https://handoff-fence.invalid/handoff-fence.git",
         "-Drelease.developer=A rail",
         "-DaltDeploymentRepository=packed::" + repository.folder().toUri(),
         "-pl",
-        String.join(",", Published.LIBRARIES) + ',' + Published.BOM,
+        ":" + String.join(",:", Published.LIBRARIES) + ",:" + Published.BOM,
         "-am");
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 /** The modules that are published. */
 final class Published {
 
-  /** Those with a jar. */
+  /** Artifact IDs of the modules that produce a jar. */
   static final List<String> LIBRARIES =
       List.of(
           "fence-codegen",
@@ -21,12 +21,11 @@ final class Published {
           "fence-console",
           "fence-cli");
 
-  /** That of the versions that belong together. */
   static final String BOM = "fence-bom";
 
   private Published() {}
 
-  /** Returns the jars that a build has packed below the root of a source tree. */
+  /** Returns the built jars of the published modules. */
   static Path[] jars(Path source) throws IOException {
     List<Path> jars = new ArrayList<>();
     for (String library : LIBRARIES) {

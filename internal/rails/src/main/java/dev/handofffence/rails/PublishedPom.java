@@ -11,10 +11,10 @@ import javax.xml.xpath.XPathFactory;
 import org.w3c.dom.Document;
 import org.xml.sax.SAXException;
 
-/** A pom as a stranger gets it, without this repository around it. */
+/** Validates a published POM. */
 record PublishedPom(Path file) {
 
-  /** What Maven Central asks of every pom. */
+  /** Elements required by Maven Central. */
   private static final List<String> DESCRIPTION =
       List.of(
           "name",
@@ -28,7 +28,7 @@ record PublishedPom(Path file) {
           "scm/connection",
           "scm/developerConnection");
 
-  /** Fails where something else is needed to read it, or what Maven Central asks for is missing. */
+  /** Requires the POM to be self-contained and to have all required elements. */
   void require() throws IOException {
     String text = Files.readString(file).replace("${project.version}", "");
     if (text.contains("<parent>") || text.contains("${")) {
@@ -37,7 +37,7 @@ record PublishedPom(Path file) {
     Document pom = parse();
     List<String> missing = DESCRIPTION.stream().filter(path -> isEmpty(pom, path)).toList();
     if (!missing.isEmpty()) {
-      throw new RailException(file.getFileName() + " does not say " + missing);
+      throw new RailException(file.getFileName() + " is missing " + missing);
     }
   }
 

@@ -2,16 +2,16 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 
-/** A way to build and test everything, with conditions that an ordinary build does not set. */
+/** A release check that builds and tests the project in a specific environment. */
 interface Rail {
 
   /** Returns the name on the command line. */
   String name();
 
   /**
-   * Runs it to its end.
+   * Runs the check.
    *
-   * @throws RailException when a condition does not hold
+   * @throws RailException if the check fails
    */
   void run(RailRun run) throws IOException;
 }

@@ -1,6 +1,6 @@
 package dev.handofffence.rails;
 
-/** A condition of a rail does not hold; the message is what the user reads, in one line. */
+/** A failed release check, with a one-line message for the user. */
 final class RailException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -5,16 +5,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Runs one rail; exit code zero means that its evidence says passed. */
+/** Runs one rail and exits with status 0 if it passes. */
 public final class RailMain {
 
   private RailMain() {}
 
-  /**
-   * Runs the rail of this name.
-   *
-   * @param arguments the name
-   */
+  /** Runs the rail named by the first argument. */
   public static void main(String[] arguments) {
     System.exit(run(arguments[0]));
   }
@@ -30,17 +26,18 @@ public final class RailMain {
 
   private static int run(Rail rail) throws IOException {
     Path root = Path.of(System.getProperty("rail.root")).toAbsolutePath().normalize();
-    List<String> always =
+    List<String> commonArguments =
         Stream.of(System.getProperty("rail.args", "").split(" "))
             .filter(s -> !s.isEmpty())
             .toList();
-    MavenLauncher maven = new MavenLauncher(Path.of(System.getProperty("rail.maven")), always);
+    MavenLauncher maven =
+        new MavenLauncher(Path.of(System.getProperty("rail.maven")), commonArguments);
     Console.say("rail " + rail.name());
     RailRun run = new RailRun(rail.name(), root, maven);
     return finish(rail, run);
   }
 
-  /** Only a rail that came to its end without an exception has passed. */
+  /** Runs the rail, records its outcome and returns the exit code. */
   static int finish(Rail rail, RailRun run) throws IOException {
     try {
       rail.run(run);

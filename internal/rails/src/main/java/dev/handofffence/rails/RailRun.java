@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a rail: its folder, the Mavens it starts, and the evidence it gathers. */
+/** The working directory, child builds and evidence of one rail execution. */
 final class RailRun {
 
   private final String rail;
@@ -21,17 +21,13 @@ final class RailRun {
   private final MavenLauncher maven;
   private final EvidenceFile file;
   private final String started = Instant.now().toString();
-  private final List<Proof.Run> runs = new ArrayList<>();
-  private final List<Proof.Artifact> artifacts = new ArrayList<>();
+  private final List<Evidence.Run> runs = new ArrayList<>();
+  private final List<Evidence.Artifact> artifacts = new ArrayList<>();
   private final SourceTree.Identity source;
   private List<Map<String, String>> servers = List.of();
   private TestCounts tests = TestCounts.NONE;
 
-  /**
-   * Begins a run: empties its folder and says that it is pending.
-   *
-   * @param root of the repository
-   */
+  /** Marks the evidence as pending and clears the working directory. */
   RailRun(String rail, Path root, MavenLauncher maven) throws IOException {
     this.rail = rail;
     this.root = root;
@@ -39,7 +35,7 @@ final class RailRun {
     this.folder = root.resolve("target/rails").resolve(rail);
     this.file = new EvidenceFile(root.resolve("target/evidence"), rail);
     this.source = new SourceTree(root).identity();
-    write(Proof.Outcome.PENDING, null);
+    write(Evidence.Outcome.PENDING, null);
     Folders.delete(folder);
     Files.createDirectories(folder);
   }
@@ -53,19 +49,19 @@ final class RailRun {
     return root;
   }
 
-  /** Copies the source tree into the folder of this run and returns where. */
+  /** Copies the source tree into the working directory and returns the copy's path. */
   Path copySource(String name) throws IOException {
     Path copy = path(name);
     new SourceTree(root).copyTo(copy);
     return copy;
   }
 
-  /** Sets a variable for the Mavens to come; an empty value takes it away. */
+  /** Sets an environment variable for later builds. An empty value unsets it. */
   void setVariable(String name, String value) {
     maven.setVariable(name, value);
   }
 
-  /** Runs Maven; another exit code than zero ends the rail. */
+  /** Runs Maven and fails the rail on a nonzero exit code. */
   void maven(String step, Path directory, List<String> arguments) {
     if (tryMaven(step, directory, arguments) != 0) {
       Console.tail(log(step));
@@ -81,7 +77,7 @@ final class RailRun {
     long seconds = Duration.between(begin, Instant.now()).toSeconds();
     Console.end(exit, seconds);
     String command = "mvn " + String.join(" ", arguments);
-    runs.add(new Proof.Run(command.replace(root.toString(), "."), exit, seconds));
+    runs.add(new Evidence.Run(command.replace(root.toString(), "."), exit, seconds));
     return exit;
   }
 
@@ -90,12 +86,12 @@ final class RailRun {
     return path(step.replaceAll("[^\\w.]+", "-") + ".log");
   }
 
-  /** Where the JVMs of the tests write which server they used. */
+  /** Returns the directory where test JVMs record their server's properties. */
   Path facts() {
     return path("facts");
   }
 
-  /** Adds the reports below a folder to the counts, and the servers that tests have named. */
+  /** Collects test counts and server properties from a finished build. */
   void gather(Path tested) throws IOException {
     tests = tests.plus(TestCounts.below(tested));
     servers = ServerFacts.in(facts());
@@ -104,7 +100,7 @@ final class RailRun {
   /** Adds files to the evidence. */
   void artifact(Path... files) throws IOException {
     for (Path artifact : Arrays.stream(files).sorted().toList()) {
-      artifacts.add(new Proof.Artifact(artifact.getFileName().toString(), Sha256.of(artifact)));
+      artifacts.add(new Evidence.Artifact(artifact.getFileName().toString(), Sha256.of(artifact)));
     }
   }
 
@@ -116,29 +112,29 @@ final class RailRun {
     return servers;
   }
 
-  /** Says that the run has passed: in the evidence, and to the Maven that waits for it. */
+  /** Records success and creates the marker file that the outer build checks. */
   void passed() throws IOException {
-    write(Proof.Outcome.PASSED, null);
+    write(Evidence.Outcome.PASSED, null);
     Files.createFile(path("passed"));
   }
 
   void failed(String reason) {
     try {
-      write(Proof.Outcome.FAILED, reason);
+      write(Evidence.Outcome.FAILED, reason);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Returns where the evidence is, from the root of the repository. */
+  /** Returns the evidence path relative to the repository root. */
   Path evidence() {
     return root.relativize(file.path());
   }
 
-  private void write(Proof.Outcome outcome, @Nullable String failure) throws IOException {
-    String finished = outcome == Proof.Outcome.PENDING ? null : Instant.now().toString();
+  private void write(Evidence.Outcome outcome, @Nullable String failure) throws IOException {
+    String finished = outcome == Evidence.Outcome.PENDING ? null : Instant.now().toString();
     file.write(
-        new Proof(
+        new Evidence(
             rail,
             outcome,
             failure,

@@ -35,11 +35,13 @@ final class Rails {
           new JooqRail(VERSIONS),
           new PgjdbcRail(VERSIONS),
           new ReproducibleRail(),
-          new TestRail("ordinary", List.of(), false, () -> {}, run -> {}),
+          new TestRail("ordinary", List.of("-Pfull"), false, () -> {}, run -> {}),
           new TestRail(
               "strict",
               List.of(
-                  "-Dfence.test.server=testcontainers", "-D" + IMAGE + '=' + VERSIONS.get(IMAGE)),
+                  "-Pfull",
+                  "-Dfence.test.server=testcontainers",
+                  "-D" + IMAGE + '=' + VERSIONS.get(IMAGE)),
               true,
               Docker::need,
               Rails::strict),
@@ -53,7 +55,7 @@ final class Rails {
                   "-Dtest=" + POOLED_TESTS,
                   "-Dsurefire.failIfNoSpecifiedTests=false"),
               false,
-              () -> Conditions.needProgram("pgbouncer", "--version"),
+              () -> Conditions.requireProgram("pgbouncer", "--version"),
               run -> Conditions.everyServer(run, "pooler", "PgBouncer .*")));
 
   private Rails() {}
@@ -62,7 +64,8 @@ final class Rails {
     return ALL.stream()
         .filter(rail -> rail.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new RailException("no rail '" + name + "'; there are " + names()));
+        .orElseThrow(
+            () -> new RailException("no rail '" + name + "'; available rails: " + names()));
   }
 
   static String names() {
@@ -72,13 +75,13 @@ final class Rails {
   private static Rail embedded(String profile, String version) {
     Consumer<RailRun> isEmbedded =
         run -> Conditions.everyServer(run, "version", "PostgreSQL " + version + "\\..*");
-    return new TestRail(profile, List.of("-P" + profile), true, () -> {}, isEmbedded);
+    return new TestRail(profile, List.of("-Pfull," + profile), true, () -> {}, isEmbedded);
   }
 
-  /** Tests that crash their server have an embedded one of their own; the evidence names it. */
+  /** Crash tests use dedicated embedded servers, which the evidence lists separately. */
   private static void strict(RailRun run) {
     Conditions.noneSkipped(run);
-    Conditions.serverOfAllTests(run, "kind", "testcontainers");
-    Conditions.serverOfAllTests(run, "image", "(.*/)?" + Pattern.quote(VERSIONS.get(IMAGE)));
+    Conditions.everySharedServer(run, "kind", "testcontainers");
+    Conditions.everySharedServer(run, "image", "(.*/)?" + Pattern.quote(VERSIONS.get(IMAGE)));
   }
 }

@@ -9,17 +9,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A repository in a folder, which holds one published version and later what its consumers need of
- * others.
- *
- * @param folder is made by the deployment
- * @param version the published one
+ * A file-based Maven repository with one published version. Consumer builds use it as their local
+ * repository.
  */
 record Repository(Path folder, String version) {
 
   private static final String GROUP = "dev/handofffence";
 
-  private static final List<String> OF_A_LIBRARY =
+  private static final List<String> ARTIFACT_SUFFIXES =
       List.of(".pom", ".jar", "-sources.jar", "-javadoc.jar", "-cyclonedx.json");
 
   /** Returns the files of the published version. */
@@ -32,7 +29,7 @@ record Repository(Path folder, String version) {
     return path.contains('/' + version + '/') && path.matches(".*\\.(pom|jar|json)");
   }
 
-  /** Fails where a file is missing, a pom is not fit for it, or a module is there unasked. */
+  /** Requires exactly the published modules, each with all artifacts and a valid POM. */
   void requireOnlyWhatIsPublished() throws IOException {
     Set<String> expected = new TreeSet<>(Published.LIBRARIES);
     expected.add(Published.BOM);
@@ -41,7 +38,7 @@ record Repository(Path folder, String version) {
       throw new RailException("the repository has " + modules + " of this group, not " + expected);
     }
     for (String library : Published.LIBRARIES) {
-      OF_A_LIBRARY.forEach(suffix -> require(file(library, suffix)));
+      ARTIFACT_SUFFIXES.forEach(suffix -> require(file(library, suffix)));
       new PublishedPom(file(library, ".pom")).require();
     }
     new PublishedPom(file(Published.BOM, ".pom")).require();

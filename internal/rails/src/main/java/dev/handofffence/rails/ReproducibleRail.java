@@ -21,7 +21,7 @@ record ReproducibleRail() implements Rail {
     Map<String, String> second = build(run, "second", "America/St_Johns");
     first.entrySet().removeAll(second.entrySet());
     if (!first.isEmpty()) {
-      throw new RailException("not the same bytes: " + first.keySet());
+      throw new RailException("artifacts differ: " + first.keySet());
     }
   }
 

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 
-/** Reads what the JVMs of tests wrote about their server; PostgresServer says which keys. */
+/** Reads the server properties recorded by test JVMs. */
 final class ServerFacts {
 
   private ServerFacts() {}
 
-  /** Returns the facts of each server once, however many JVMs used it. */
+  /** Returns one entry per distinct server. */
   static List<Map<String, String>> in(Path folder) throws IOException {
     List<Map<String, String>> servers = new ArrayList<>();
     if (Files.exists(folder)) {

@@ -12,11 +12,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The files that a rail builds: everything but what builds and tools have left. */
+/** The project's source files, excluding build output and tool metadata. */
 final class SourceTree {
 
-  /** Results and private matters, at any depth. */
-  private static final Set<String> LEFT_OUT = Set.of("target", ".git", ".idea", ".vscode");
+  /** Names excluded at any depth. */
+  private static final Set<String> EXCLUDED = Set.of("target", ".git", ".idea", ".vscode");
 
   private final Path root;
 
@@ -25,17 +25,17 @@ final class SourceTree {
   }
 
   /**
-   * Which source it was.
+   * Identifies a source tree. The Git fields are null outside a Git checkout.
    *
-   * @param commit what git has checked out; null where there is no git
-   * @param tree git's name of the checked-out tree
-   * @param dirty whether the files differ from it
-   * @param sha256 over names and bytes of the files that were built, dirty or not
+   * @param commit the HEAD commit
+   * @param tree the HEAD tree hash
+   * @param dirty whether there are uncommitted changes
+   * @param sha256 checksum of the actual file names and contents
    */
   record Identity(
       @Nullable String commit, @Nullable String tree, @Nullable Boolean dirty, String sha256) {}
 
-  /** Copies the files, so that a rail neither sees nor spoils the results of other builds. */
+  /** Copies the sources to isolate a rail from other builds. */
   void copyTo(Path target) throws IOException {
     for (Map.Entry<String, Path> file : files().entrySet()) {
       Path copy = target.resolve(file.getKey());
@@ -69,15 +69,15 @@ final class SourceTree {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-            boolean isLeftOut = LEFT_OUT.contains(folder.getFileName().toString());
-            return isLeftOut && !folder.equals(root)
+            boolean isExcluded = EXCLUDED.contains(folder.getFileName().toString());
+            return isExcluded && !folder.equals(root)
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }
 
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            if (!LEFT_OUT.contains(file.getFileName().toString())) {
+            if (!EXCLUDED.contains(file.getFileName().toString())) {
               files.put(root.relativize(file).toString().replace('\\', '/'), file);
             }
             return FileVisitResult.CONTINUE;

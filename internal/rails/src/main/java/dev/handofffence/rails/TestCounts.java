@@ -22,7 +22,7 @@ record TestCounts(int run, int failed, int errors, int skipped) {
 
   static final TestCounts NONE = new TestCounts(0, 0, 0, 0);
 
-  /** Counts what lies in the report folders of all modules below a folder. */
+  /** Sums all Surefire reports under a directory. */
   static TestCounts below(Path folder) throws IOException {
     List<Path> reports;
     try (Stream<Path> files = Files.walk(folder)) {

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * All tests under one other condition.
+ * Runs the test suite in a specific environment.
  *
- * @param name of the rail
- * @param arguments of Maven
- * @param ownServer whether the tests must bring their server along, whatever the environment says
- * @param before fails where the rail cannot run
- * @param after fails where what was seen is not what the rail is for
+ * @param name the rail's name
+ * @param arguments additional Maven arguments
+ * @param ownServer whether to ignore {@code FENCE_TEST_JDBC_URL}
+ * @param before checks prerequisites
+ * @param after checks that the intended environment was used
  */
 record TestRail(
     String name,

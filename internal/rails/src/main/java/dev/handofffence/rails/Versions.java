@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 
-/** The versions that the build uses, as Maven has written them into a resource of this module. */
+/** The build's dependency versions, read from a filtered resource. */
 final class Versions {
 
   private final Properties properties = new Properties();
@@ -28,7 +28,7 @@ final class Versions {
     return Objects.requireNonNull(properties.getProperty(name), name);
   }
 
-  /** Returns them as properties of a Maven call. */
+  /** Returns the versions as {@code -D} arguments. */
   List<String> asArguments() {
     return properties.stringPropertyNames().stream()
         .sorted()

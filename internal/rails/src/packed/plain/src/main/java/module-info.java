@@ -1,4 +1,4 @@
-/** An application that speaks plain JDBC. */
+/** A plain JDBC application. */
 module org.example.plain {
   requires dev.handofffence;
 }

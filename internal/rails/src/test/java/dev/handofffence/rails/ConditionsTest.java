@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a green Maven does not say, the conditions do. */
+/** Tests the conditions that rails check in addition to Maven's exit code. */
 class ConditionsTest {
 
   @TempDir private Path root;
@@ -60,13 +60,13 @@ class ConditionsTest {
   }
 
   @Test
-  void serverOfNobody_isNoProof() {
+  void noRecordedServer_fails() {
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", ".*"))
         .isInstanceOf(RailException.class);
   }
 
   @Test
-  void sameServerOfSeveralJvms_standsThereOnce() throws IOException {
+  void sharedServer_isListedOnce() throws IOException {
     server("1", "kind=external");
     server("2", "kind=external");
     run.gather(root);
@@ -76,31 +76,31 @@ class ConditionsTest {
 
   @Test
   void missingProgram_isNamed() {
-    assertThatThrownBy(() -> Conditions.needProgram("no-such-program", "--version"))
+    assertThatThrownBy(() -> Conditions.requireProgram("no-such-program", "--version"))
         .hasMessageContaining("'no-such-program'");
   }
 
   @Test
-  void unknownRail_isAnsweredWithTheNamesOfAll() {
+  void unknownRail_listsAvailableRails() {
     assertThatThrownBy(() -> Rails.named("unknown"))
         .hasMessageContaining("packed")
         .hasMessageContaining("strict");
   }
 
   @Test
-  void serverOfOneTest_isNamedAndMayBeAnother() throws IOException {
+  void dedicatedServer_isListedButNotChecked() throws IOException {
     server("1-1", "kind=testcontainers\nusers=all tests");
     server("1-2", "kind=embedded\nusers=one test");
     run.gather(root);
 
     assertThat(run.servers()).hasSize(2);
-    assertThatCode(() -> Conditions.serverOfAllTests(run, "kind", "testcontainers"))
+    assertThatCode(() -> Conditions.everySharedServer(run, "kind", "testcontainers"))
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", "testcontainers"))
         .hasMessageContaining("embedded");
   }
 
-  /** A name that does not exist is a test that silently does not run. */
+  /** Surefire silently ignores unknown test names. */
   @Test
   void testsBehindThePooler_exist() throws IOException {
     Map<String, String> sources = new HashMap<>();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever happens to a run, its evidence never says more than the run has shown. */
+/** Evidence reports success only for a completed, successful run. */
 class EvidenceFileTest {
 
   @TempDir private Path root;
@@ -38,7 +38,7 @@ class EvidenceFileTest {
   }
 
   @Test
-  void runWhoseConditionFails_saysFailedAndWhy() throws IOException {
+  void failedCondition_isRecordedWithItsReason() throws IOException {
     int exit = RailMain.finish(probe(() -> failWith(new RailException("no server"))), run);
 
     assertThat(exit).isNotZero();
@@ -48,7 +48,7 @@ class EvidenceFileTest {
   }
 
   @Test
-  void runThatBreaks_saysFailedAndPassesTheErrorOn() throws IOException {
+  void unexpectedError_isRecordedAndRethrown() throws IOException {
     Rail broken = probe(() -> failWith(new IllegalStateException("broken")));
 
     assertThatThrownBy(() -> RailMain.finish(broken, run)).hasMessage("broken");
@@ -56,7 +56,7 @@ class EvidenceFileTest {
   }
 
   @Test
-  void runThatFinishes_saysPassedAndWhatWasBuilt() throws IOException {
+  void successfulRun_recordsItsSource() throws IOException {
     assertThat(RailMain.finish(probe(() -> {}), run)).isZero();
 
     assertThat(outcome()).isEqualTo("passed");

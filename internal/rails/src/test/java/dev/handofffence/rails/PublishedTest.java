@@ -15,7 +15,7 @@ class PublishedTest {
   private static final String IS_PUBLISHED = "<maven.deploy.skip>false</maven.deploy.skip>";
 
   @Test
-  void published_isEveryModuleWhosePomSaysSo() throws IOException {
+  void publishedModules_matchThePoms() throws IOException {
     List<String> published = new ArrayList<>();
     try (Stream<Path> modules = Files.walk(Path.of("../.."), 2)) {
       for (Path module : modules.toList()) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is published is complete, stands alone, and is all there is of this repository. */
+/** Tests validation of the published artifacts. */
 class RepositoryTest {
 
   private static final String POM =
@@ -81,7 +81,7 @@ class RepositoryTest {
     write("fence-core", ".pom", POM.formatted("").replace(needed, emptied));
 
     assertThatThrownBy(repository::requireOnlyWhatIsPublished)
-        .hasMessageContaining("fence-core-1.pom does not say");
+        .hasMessageContaining("fence-core-1.pom is missing");
   }
 
   @Test

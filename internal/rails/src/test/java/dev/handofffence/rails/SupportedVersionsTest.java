@@ -7,20 +7,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The page that promises versions promises those that the rails run with. */
+/** The documented version ranges match the versions that the rails test. */
 class SupportedVersionsTest {
 
   private static final Versions VERSIONS = Versions.read();
 
   @Test
-  void pgjdbc_isPromisedFromTheOldestToTheNewestThatIsTested() throws IOException {
+  void pgjdbcRange_matchesTestedVersions() throws IOException {
     assertThat(row("pgjdbc"))
         .contains("| " + VERSIONS.get("postgresql.oldest.version") + ";")
         .endsWith("| " + VERSIONS.get("postgresql.version") + " |");
   }
 
   @Test
-  void jooq_isPromisedFromTheOldestToTheNewestThatIsTested() throws IOException {
+  void jooqRange_matchesTestedVersions() throws IOException {
     assertThat(VERSIONS.get("jooq.version")).startsWith("3.19.");
     assertThat(row("jOOQ")).contains("| 3.19 | " + VERSIONS.get("jooq.newest.version"));
   }

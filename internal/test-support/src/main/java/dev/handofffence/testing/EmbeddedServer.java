@@ -123,7 +123,7 @@ final class EmbeddedServer implements Server {
     }
   }
 
-  private static void delete(Path directory) {
+  static void delete(Path directory) {
     if (Files.exists(directory)) {
       try (var files = Files.walk(directory)) {
         for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -4,7 +4,7 @@ import org.postgresql.ds.common.BaseDataSource;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
-/** A server in a container, which is removed with the JVM. */
+/** A Testcontainers server that is removed when the JVM exits. */
 record ContainerServer(PostgreSQLContainer container) implements Server {
 
   static ContainerServer start(String image) {
@@ -25,7 +25,7 @@ record ContainerServer(PostgreSQLContainer container) implements Server {
   }
 
   @Override
-  public boolean isThrownAway() {
+  public boolean isTemporary() {
     return true;
   }
 

@@ -20,49 +20,49 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 
-/** Runs passes over the store and moves its times. */
+/** Implements {@link TestWorker} with single worker runs and shifted timestamps. */
 final class DrivenWorker implements TestWorker {
 
-  private static final int MOST_WORKS = 10_000;
-  private static final Duration LONGEST_PASS = Duration.ofMinutes(10);
-  private static final int MOST_STEPS = 10_000;
+  private static final int MAX_JOBS = 10_000;
+  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(10);
+  private static final int MAX_STEPS = 10_000;
 
   /** Enough for tests whose attempts wait for each other. */
-  private static final int PLACES = 8;
+  private static final int CONCURRENCY = 8;
 
   private final WorkQueue queue;
   private final DataSource dispatcher;
   private final StoreTime store;
   private final Consumer<Problem> stopped;
-  private final int places;
+  private final int concurrency;
   private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
 
-  /** One for each pass that runs inside another one: to the store they are processes. */
+  /** One worker per nesting level. The store sees them as separate processes. */
   private final List<Worker.Builder> workers = new ArrayList<>();
 
   private int running;
 
   DrivenWorker(WorkQueue queue, DataSource dispatcher, StoreTime store) {
-    this(queue, dispatcher, store, DrivenWorker::fail, PLACES);
+    this(queue, dispatcher, store, DrivenWorker::fail, CONCURRENCY);
   }
 
   /**
-   * Runs nothing yet.
+   * Creates an idle worker.
    *
-   * @param stopped is told why a pass has ended early
-   * @param places attempts at once
+   * @param stopped receives the reason if a run stops early
+   * @param concurrency the maximum number of concurrent attempts
    */
   private DrivenWorker(
       WorkQueue queue,
       DataSource dispatcher,
       StoreTime store,
       Consumer<Problem> stopped,
-      int places) {
+      int concurrency) {
     this.queue = queue;
     this.dispatcher = dispatcher;
     this.store = store;
     this.stopped = stopped;
-    this.places = places;
+    this.concurrency = concurrency;
   }
 
   private static void fail(Problem problem) {
@@ -71,8 +71,8 @@ final class DrivenWorker implements TestWorker {
   }
 
   /**
-   * Returns a worker with the same executors, whose passes may end early. It has one place: a pass
-   * would otherwise take what the pass inside it is meant to run.
+   * Returns a copy that tolerates runs that stop early. It has one slot, so an outer run cannot
+   * claim jobs intended for a nested run.
    */
   DrivenWorker tolerant() {
     return new DrivenWorker(queue, dispatcher, store, problem -> {}, 1)
@@ -95,7 +95,7 @@ final class DrivenWorker implements TestWorker {
     return queue.find(request.contract(), request.key()).orElseThrow();
   }
 
-  /** Runs passes until one changes nothing: Work without an executor stays due. */
+  /** Runs until there is no more progress. Jobs without an executor stay due. */
   @Override
   public void runDue() {
     Due before = new Due(0, 0);
@@ -108,7 +108,7 @@ final class DrivenWorker implements TestWorker {
   private void pass() {
     Worker.Builder worker = worker(running++);
     try {
-      worker.runOnce(MOST_WORKS, LONGEST_PASS).stoppedBy().ifPresent(stopped);
+      worker.runOnce(MAX_JOBS, RUN_TIMEOUT).stoppedBy().ifPresent(stopped);
     } finally {
       running--;
     }
@@ -116,18 +116,18 @@ final class DrivenWorker implements TestWorker {
 
   @Override
   public <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract) {
-    return store.accepted(contract).stream().flatMap(work -> find(queue, contract, work)).toList();
+    return store.enqueued(contract).stream().flatMap(work -> find(queue, contract, work)).toList();
   }
 
   @Override
   public <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract) {
-    return store.accepted(transaction, contract).stream()
+    return store.enqueued(transaction, contract).stream()
         .flatMap(work -> find(queue.in(transaction), contract, work))
         .toList();
   }
 
   private static <P, R> Stream<Work<P, R>> find(
-      WorkQueue queue, WorkContract<P, R> contract, StoreTime.Accepted work) {
+      WorkQueue queue, WorkContract<P, R> contract, StoreTime.JobKey work) {
     return queue.scope(work.scope()).find(contract, work.key()).stream();
   }
 
@@ -157,7 +157,7 @@ final class DrivenWorker implements TestWorker {
       workers.add(
           Worker.builder(queue)
               .dispatcher(dispatcher)
-              .concurrency(places)
+              .concurrency(concurrency)
               .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));
     }
     return workers.get(depth);
@@ -169,9 +169,9 @@ final class DrivenWorker implements TestWorker {
     runDue();
     Optional<Duration> next = store.nextEvent();
     for (int step = 0; next.isPresent() && next.get().compareTo(left) <= 0; step++) {
-      if (step == MOST_STEPS) {
+      if (step == MAX_STEPS) {
         throw new IllegalStateException(
-            "More than " + MOST_STEPS + " attempts in " + time + ": advance in smaller steps");
+            "More than " + MAX_STEPS + " attempts in " + time + ": advance in smaller steps");
       }
       store.pass(next.get());
       left = left.minus(next.get());

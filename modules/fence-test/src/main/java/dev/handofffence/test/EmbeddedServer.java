@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A server of this JVM, from the binaries on the class path. A crash may lose commits. */
+/** An embedded server with durability disabled, started from binaries on the class path. */
 record EmbeddedServer(EmbeddedPostgres process) implements Server {
 
   static EmbeddedServer start() {
@@ -23,9 +23,9 @@ record EmbeddedServer(EmbeddedPostgres process) implements Server {
     } catch (IOException | IllegalStateException e) {
       throw new IllegalStateException(
           "Cannot start an embedded PostgreSQL. As root it runs under 'unshare -U', which needs user"
-              + " namespaces; on musl it needs the alpine binaries. Another way is "
-              + GivenServer.SETTING
-              + ", the URL of a PostgreSQL with the user and password of a superuser.",
+              + " namespaces; on musl it needs the alpine binaries. Alternatively, set "
+              + ExternalServer.SETTING
+              + " to a JDBC URL with superuser credentials.",
           e);
     }
   }
@@ -37,7 +37,7 @@ record EmbeddedServer(EmbeddedPostgres process) implements Server {
   }
 
   @Override
-  public boolean isThrownAway() {
+  public boolean isTemporary() {
     return true;
   }
 

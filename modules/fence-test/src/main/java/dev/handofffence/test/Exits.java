@@ -3,7 +3,7 @@ package dev.handofffence.test;
 import dev.handofffence.WorkExit;
 import org.jspecify.annotations.Nullable;
 
-/** Names exits as the application has written them. */
+/** Formats a {@code WorkExit} as the call that created it. */
 final class Exits {
 
   private Exits() {}

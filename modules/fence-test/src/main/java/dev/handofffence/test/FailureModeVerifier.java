@@ -14,11 +14,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Runs an executor once for each thing that can go wrong. */
-final class FailureModeVerifier<P, R> implements Faults.Others {
+/** Runs an executor once per fault scenario. */
+final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
-  /** More than any Work needs after one fault. */
-  private static final int MOST_STEPS = 20;
+  /** Upper bound on the iterations needed to recover from one fault. */
+  private static final int MAX_STEPS = 20;
 
   private final WorkQueue queue;
   private final StoreTime store;
@@ -49,7 +49,7 @@ final class FailureModeVerifier<P, R> implements Faults.Others {
     this.faults = new Faults(queue, contract, store.owner(), this);
   }
 
-  /** Throws an {@link AssertionError} unless the executor does right whatever happens. */
+  /** Throws an {@link AssertionError} if any scenario reveals a mistake. */
   void check() {
     Report report = new Report(contract);
     try {
@@ -59,8 +59,8 @@ final class FailureModeVerifier<P, R> implements Faults.Others {
       report.throwIfAny();
       clean.requireSuccess();
       boolean usesFence = run.attempts().stream().anyMatch(WatchedAttempt::hasUsedFence);
-      for (FaultScenario way : faults.all(provider.unclearFailures(), usesFence)) {
-        report.add(outcome(way));
+      for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
+        report.add(outcome(scenario));
       }
     } finally {
       store.clear();
@@ -68,22 +68,23 @@ final class FailureModeVerifier<P, R> implements Faults.Others {
     report.throwIfAny();
   }
 
-  private Outcome outcome(FaultScenario way) {
+  private Outcome outcome(FaultScenario scenario) {
     store.clear();
-    run = new Run(way);
-    WorkQueue ofWay = way.endsTenant() ? queue.scope("every-way-out." + UUID.randomUUID()) : queue;
+    run = new Run(scenario);
+    WorkQueue scoped =
+        scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
     WorkRequest<P, R> request = request("");
     provider.during(
         run::called,
         () -> {
-          ofWay.enqueueAndCommit(request);
+          scoped.enqueueAndCommit(request);
           worker.runDue();
-          finish(ofWay, request.key());
+          finish(scoped, request.key());
         });
-    return new Outcome(contract, run, ofWay.find(contract, request.key()).orElseThrow());
+    return new Outcome(contract, run, scoped.find(contract, request.key()).orElseThrow());
   }
 
-  /** As the application has made it, without what would end the Work early. */
+  /** Copies the application's request without limits that could finish the job early. */
   private WorkRequest<P, R> request(String suffix) {
     WorkRequest<P, R> given = requests.get();
     WorkRequest<P, R> request =
@@ -96,8 +97,8 @@ final class FailureModeVerifier<P, R> implements Faults.Others {
     return request;
   }
 
-  private void finish(WorkQueue ofWork, String key) {
-    for (int step = 0; step < MOST_STEPS && goesOn(ofWork, key); step++) {
+  private void finish(WorkQueue scoped, String key) {
+    for (int step = 0; step < MAX_STEPS && isPending(scoped, key); step++) {
       Optional<Duration> next = store.nextEvent();
       if (next.isEmpty()) {
         return;
@@ -107,19 +108,19 @@ final class FailureModeVerifier<P, R> implements Faults.Others {
     }
   }
 
-  private boolean goesOn(WorkQueue ofWork, String key) {
-    Work<P, R> work = ofWork.find(contract, key).orElseThrow();
+  private boolean isPending(WorkQueue scoped, String key) {
+    Work<P, R> work = scoped.find(contract, key).orElseThrow();
     return !work.state().isTerminal() && (reconciles || work.state() != WorkState.SUSPENDED);
   }
 
-  /** A reconciler is not asked here: the attempt that is still running could refute its answer. */
+  /** Skips reconciliation, because the running attempt could still invalidate its result. */
   @Override
   public void finish(WatchedAttempt attempt) {
     worker.runDue();
-    WorkQueue ofWork = queue.scope(attempt.work().scope());
-    Work<P, R> work = ofWork.find(contract, attempt.work().key()).orElseThrow();
+    WorkQueue scoped = queue.scope(attempt.work().scope());
+    Work<P, R> work = scoped.find(contract, attempt.work().key()).orElseThrow();
     if (work.state() != WorkState.SUSPENDED) {
-      finish(ofWork, work.key());
+      finish(scoped, work.key());
     }
   }
 

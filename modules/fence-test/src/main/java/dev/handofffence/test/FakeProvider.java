@@ -13,100 +13,136 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A provider that remembers its effects and fails on request. It drops repeated keys and gives them
- * the first answer again, as real providers do, unless it is {@link #unkeyed}. Failures that are
- * planned together happen in their order. Thread-safe.
+ * A fake external service that records calls and fails on demand. Scheduled failures apply to
+ * successive calls, in order. Thread-safe.
  *
- * @param <R> type of the answer; {@code Void}, which is null, for none
+ * <pre>{@code
+ * FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
+ * worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+ * bank.dropResponse();
+ * }</pre>
+ *
+ * @param <R> the response type, or {@code Void} for none
  */
 public final class FakeProvider<R extends @Nullable Object> {
 
-  private final Supplier<? extends R> answer;
+  private final Supplier<? extends R> response;
   private final boolean isKeyed;
   private final List<UUID> calls = new ArrayList<>();
   private final List<UUID> effects = new ArrayList<>();
-  private final Map<UUID, R> answers = new HashMap<>();
-  private final Deque<Behaviour> planned = new ArrayDeque<>();
-  private final List<Supplier<? extends Exception>> unclearFailures = new ArrayList<>();
-  private volatile Function<UUID, Behaviour> line = key -> next();
+  private final Map<UUID, R> responses = new HashMap<>();
+  private final Deque<Behavior> planned = new ArrayDeque<>();
+  private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
+  private volatile Function<UUID, Behavior> behaviors = key -> next();
 
-  /** Steps before and after the effect of one call. */
-  interface Behaviour {
+  /** Hooks that run before and after a call's effect. */
+  interface Behavior {
 
-    /** Runs before the effect, which does not happen if this throws. */
+    /** Runs before the effect, which does not inject if this throws. */
     default void before() throws Exception {}
 
     /**
-     * Runs after the effect; what it throws takes the place of the answer.
+     * Runs after the effect. An exception replaces the response.
      *
-     * @param isNew whether there was an effect: not for a key that was dropped
+     * @param isNew false if the call was deduplicated
      */
     default void after(boolean isNew) throws Exception {}
   }
 
-  private FakeProvider(Supplier<? extends R> answer, boolean isKeyed) {
-    this.answer = Objects.requireNonNull(answer, "answer");
+  private FakeProvider(Supplier<? extends R> response, boolean isKeyed) {
+    this.response = Objects.requireNonNull(response, "response");
     this.isKeyed = isKeyed;
   }
 
-  /** Returns a provider that drops repetitions of a key. */
+  /**
+   * Creates a provider that deduplicates by key. A repeated key returns the original response.
+   *
+   * @param <R> the response type
+   * @param response supplies the response for each new key
+   * @return a new provider
+   */
   public static <R extends @Nullable Object> FakeProvider<R> returning(
-      Supplier<? extends R> answer) {
-    return new FakeProvider<>(answer, true);
+      Supplier<? extends R> response) {
+    return new FakeProvider<>(response, true);
   }
 
-  /** Returns a provider whose every call has an effect, whatever its key. */
-  public static <R extends @Nullable Object> FakeProvider<R> unkeyed(Supplier<? extends R> answer) {
-    return new FakeProvider<>(answer, false);
+  /**
+   * Creates a provider that applies an effect on every call, even for a repeated key.
+   *
+   * @param <R> the response type
+   * @param response supplies the response for each call
+   * @return a new provider
+   */
+  public static <R extends @Nullable Object> FakeProvider<R> unkeyed(
+      Supplier<? extends R> response) {
+    return new FakeProvider<>(response, false);
   }
 
-  /** Has the effect and answers. The test puts this in the place of the provider's client. */
+  /**
+   * Simulates a request, applying the next scheduled failure if there is one. Call this instead of
+   * the real client.
+   *
+   * @param key the idempotency key passed to {@code thenSend}
+   * @return the response
+   */
   public R call(UUID key) {
     Objects.requireNonNull(key, "key");
-    Behaviour behaviour = line.apply(key);
+    Behavior behavior = behaviors.apply(key);
     try {
-      behaviour.before();
+      behavior.before();
       boolean isNew = apply(key);
-      behaviour.after(isNew);
-      return answerTo(key);
+      behavior.after(isNew);
+      return responseTo(key);
     } catch (Exception e) {
       throw Sneaky.thrown(e);
     }
   }
 
-  private synchronized Behaviour next() {
-    return planned.isEmpty() ? new Behaviour() {} : planned.remove();
+  private synchronized Behavior next() {
+    return planned.isEmpty() ? new Behavior() {} : planned.remove();
   }
 
   private synchronized boolean apply(UUID key) {
     calls.add(key);
-    boolean isNew = !isKeyed || !answers.containsKey(key);
+    boolean isNew = !isKeyed || !responses.containsKey(key);
     if (isNew) {
-      answers.put(key, answer.get());
+      responses.put(key, response.get());
       effects.add(key);
     }
     return isNew;
   }
 
-  @SuppressWarnings("NullAway") // null is what a provider without an answer answers
-  private synchronized R answerTo(UUID key) {
-    return answers.get(key);
+  @SuppressWarnings("NullAway") // a Void provider returns null
+  private synchronized R responseTo(UUID key) {
+    return responses.get(key);
   }
 
-  /** Returns the keys of the calls that have reached the provider, in their order. */
+  /**
+   * Returns the calls that reached the provider, including duplicates.
+   *
+   * @return an immutable list of keys, in call order
+   */
   public synchronized List<UUID> calls() {
     return List.copyOf(calls);
   }
 
-  /** Returns the keys of the effects, in their order. */
+  /**
+   * Returns the calls that had an effect.
+   *
+   * @return an immutable list of keys, in call order
+   */
   public synchronized List<UUID> effects() {
     return List.copyOf(effects);
   }
 
-  /** Lets the next call fail without an effect. */
+  /**
+   * Makes the next call fail before it reaches the provider.
+   *
+   * @param failure the exception to throw
+   */
   public void failBefore(RuntimeException failure) {
     plan(
-        new Behaviour() {
+        new Behavior() {
           @Override
           public void before() {
             throw failure;
@@ -114,12 +150,16 @@ public final class FakeProvider<R extends @Nullable Object> {
         });
   }
 
-  /** Lets the next call have its effect, and then lose its connection. */
+  /** Makes the next call apply its effect and then throw {@link IllegalStateException}. */
   public void dropResponse() {
     dropResponse(new IllegalStateException("connection reset"));
   }
 
-  /** Lets the next call have its effect, and then fail. */
+  /**
+   * Makes the next call apply its effect and then fail.
+   *
+   * @param failure the exception to throw
+   */
   public void dropResponse(RuntimeException failure) {
     duringNextCall(
         () -> {
@@ -128,46 +168,51 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /**
-   * Makes the next call slow: this happens between its effect and its answer, for example {@code
-   * worker.advance(Duration.ofMinutes(1))}.
+   * Simulates a slow response by running an action between the next call's effect and its return.
+   *
+   * @param action runs on the calling thread, for example to {@linkplain TestWorker#advance advance
+   *     time}
    */
-  public void duringNextCall(Runnable meanwhile) {
-    Objects.requireNonNull(meanwhile, "meanwhile");
+  public void duringNextCall(Runnable action) {
+    Objects.requireNonNull(action, "action");
     plan(
-        new Behaviour() {
+        new Behavior() {
           @Override
           public void after(boolean isNew) {
-            meanwhile.run();
+            action.run();
           }
         });
   }
 
-  private synchronized void plan(Behaviour next) {
+  private synchronized void plan(Behavior next) {
     planned.add(next);
   }
 
   /**
-   * Names an exception of the application's client that leaves open whether the effect happened,
-   * such as its timeout. {@link TestWorker#verifyFailureModes} throws it before and after the
-   * effect, as it does with the usual ones of the JDK.
+   * Registers a client exception that leaves the outcome ambiguous, such as a timeout. {@link
+   * TestWorker#verifyFailureModes} throws it before and after the effect, in addition to common JDK
+   * exceptions.
+   *
+   * @param failure creates the exception
+   * @return this provider
    */
-  public FakeProvider<R> mayThrow(Supplier<? extends Exception> unclear) {
-    unclearFailures.add(Objects.requireNonNull(unclear, "unclear"));
+  public synchronized FakeProvider<R> mayThrow(Supplier<? extends Exception> failure) {
+    ambiguousFailures.add(Objects.requireNonNull(failure, "failure"));
     return this;
   }
 
-  List<Supplier<? extends Exception>> unclearFailures() {
-    return unclearFailures;
+  synchronized List<Supplier<? extends Exception>> ambiguousFailures() {
+    return List.copyOf(ambiguousFailures);
   }
 
-  /** Lets something else decide about the calls meanwhile. */
-  void during(Function<UUID, Behaviour> other, Runnable meanwhile) {
-    Function<UUID, Behaviour> before = line;
-    line = other;
+  /** Overrides the behavior of all calls while an action runs. */
+  void during(Function<UUID, Behavior> other, Runnable action) {
+    Function<UUID, Behavior> before = behaviors;
+    behaviors = other;
     try {
-      meanwhile.run();
+      action.run();
     } finally {
-      line = before;
+      behaviors = before;
     }
   }
 }

@@ -1,29 +1,29 @@
 package dev.handofffence.test;
 
 /**
- * One thing that goes wrong, once, in the first attempt of a Work.
+ * A fault injected once, into a job's first attempt.
  *
- * @param when says what goes wrong, as the end of "when"
- * @param end says which ends of the Work are right
- * @param endsTenant whether the tenant can have no Work afterwards
+ * @param when describes the fault, completing "Seen when ..."
+ * @param end the acceptable final states
+ * @param disablesScope whether the fault disables the scope
  */
-record FaultScenario(String when, Point at, Fault fault, End end, boolean endsTenant) {
+record FaultScenario(String when, Point at, Fault fault, Expectation end, boolean disablesScope) {
 
-  FaultScenario(String when, Point at, Fault fault, End end) {
+  FaultScenario(String when, Point at, Fault fault, Expectation end) {
     this(when, at, fault, end, false);
   }
 
-  /** Makes something go wrong; throws what the application's code sees. */
+  /** Injects the fault. An exception propagates to the executor. */
   @FunctionalInterface
   interface Fault {
-    void happen(WatchedAttempt attempt) throws Exception;
+    void inject(WatchedAttempt attempt) throws Exception;
   }
 
-  /** Ends that are right for a Work after a failure. */
-  enum End {
-    /** It succeeds; or it waits for a decision, where the effect must not be repeated. */
+  /** The acceptable results after a fault. */
+  enum Expectation {
+    /** The job succeeds, or is suspended if its effect cannot be repeated safely. */
     SUCCESS,
-    /** It may end in any way that agrees with the provider. */
+    /** Any state that is consistent with the provider's effects. */
     ANY
   }
 }

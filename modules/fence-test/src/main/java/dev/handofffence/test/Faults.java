@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.test.FaultScenario.End;
+import dev.handofffence.test.FaultScenario.Expectation;
 import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -19,13 +19,13 @@ import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 
-/** All failures that an attempt can meet. */
+/** The catalog of fault scenarios. */
 final class Faults {
 
   static final FaultScenario NONE =
-      new FaultScenario("nothing went wrong", Point.BEGUN, attempt -> {}, End.ANY);
+      new FaultScenario("no fault was injected", Point.BEGUN, attempt -> {}, Expectation.ANY);
 
-  private static final List<Supplier<? extends Exception>> UNCLEAR_FAILURES =
+  private static final List<Supplier<? extends Exception>> AMBIGUOUS_FAILURES =
       List.of(
           () -> new IllegalStateException("connection reset"),
           () -> new SocketTimeoutException("Read timed out"),
@@ -35,85 +35,92 @@ final class Faults {
   private final WorkQueue queue;
   private final WorkContract<?, ?> contract;
   private final DSLContext owner;
-  private final Others others;
+  private final OtherWorkers others;
 
   /** Actions of other processes during an attempt. */
-  interface Others {
+  interface OtherWorkers {
 
-    /** Runs this Work until it has ended or waits for a decision. */
+    /** Runs the job until it is finished or suspended. */
     void finish(WatchedAttempt attempt);
 
-    /** Settles leases that have ended, and runs what is due. */
+    /** Recovers expired leases and runs due jobs. */
     void runDue();
 
-    /** Accepts another Work of the same contract and runs it. */
+    /** Enqueues and runs another job of the same contract. */
     void runAnother(WatchedAttempt attempt);
   }
 
-  Faults(WorkQueue queue, WorkContract<?, ?> contract, DSLContext owner, Others others) {
+  Faults(WorkQueue queue, WorkContract<?, ?> contract, DSLContext owner, OtherWorkers others) {
     this.queue = queue;
     this.contract = contract;
     this.owner = owner;
     this.others = others;
   }
 
-  List<FaultScenario> all(List<Supplier<? extends Exception>> ofTheApplication, boolean usesFence) {
-    List<FaultScenario> ways = new ArrayList<>(refusals());
-    ways.addAll(ofTheDatabase());
-    ways.addAll(betweenCommitAndSend(usesFence));
-    Stream.concat(UNCLEAR_FAILURES.stream(), ofTheApplication.stream())
-        .forEach(failure -> ways.addAll(ofTheProvider(failure)));
-    ways.addAll(crashes());
-    return ways;
+  List<FaultScenario> all(List<Supplier<? extends Exception>> clientFailures, boolean usesFence) {
+    List<FaultScenario> scenarios = new ArrayList<>(refusals());
+    scenarios.addAll(databaseFaults());
+    scenarios.addAll(betweenCommitAndSend(usesFence));
+    Stream.concat(AMBIGUOUS_FAILURES.stream(), clientFailures.stream())
+        .forEach(failure -> scenarios.addAll(providerFaults(failure)));
+    scenarios.addAll(crashes());
+    return scenarios;
   }
 
   private List<FaultScenario> refusals() {
     return List.of(
-        way("the lease ended before the handoff", Point.BEGUN, this::endLease),
-        way("another worker took over before the handoff", Point.BEGUN, this::takeOver),
+        scenario("the lease expired before the handoff", Point.BEGUN, this::expireLease),
+        scenario("another worker took over before the handoff", Point.BEGUN, this::takeOver),
         new FaultScenario(
-            "the tenant was disabled before the handoff",
+            "the scope was disabled before the handoff",
             Point.BEGUN,
             this::disable,
-            End.ANY,
+            Expectation.ANY,
             true),
         new FaultScenario(
-            "the Work was cancelled before the handoff", Point.BEGUN, this::cancel, End.ANY),
+            "the job was canceled before the handoff", Point.BEGUN, this::cancel, Expectation.ANY),
         new FaultScenario(
-            "the deadline passed before the handoff", Point.BEGUN, this::expire, End.ANY),
-        way("the epoch was rotated before the handoff", Point.BEGUN, this::rotateEpoch),
-        way("the permit was settled before the handoff", Point.BEGUN, this::settlePermit),
-        way("the lease ended during the step", Point.STEP_ANSWERED, this::endLease));
+            "the deadline passed before the handoff", Point.BEGUN, this::expire, Expectation.ANY),
+        scenario("the epoch was rotated before the handoff", Point.BEGUN, this::rotateEpoch),
+        scenario("the permit was settled before the handoff", Point.BEGUN, this::settlePermit),
+        scenario(
+            "the lease expired during the callback", Point.CALLBACK_RETURNED, this::expireLease));
   }
 
-  private static List<FaultScenario> ofTheDatabase() {
+  private static List<FaultScenario> databaseFaults() {
     return List.of(
-        way("a statement of the step failed", Point.STEP, Faults::failNextStatement),
-        way(
-            "the connection of the step was lost",
-            Point.STEP_ANSWERED,
+        scenario("a statement of the callback failed", Point.CALLBACK, Faults::failNextStatement),
+        scenario(
+            "the connection of the callback was lost",
+            Point.CALLBACK_RETURNED,
             attempt -> StoreFaultsSql.loseConnection(attempt.transaction())),
-        way(
+        scenario(
             "the commit of the handoff failed",
-            Point.STEP_ANSWERED,
+            Point.CALLBACK_RETURNED,
             attempt -> StoreFaultsSql.failCommit(attempt.transaction())));
   }
 
   private List<FaultScenario> betweenCommitAndSend(boolean usesFence) {
-    List<FaultScenario> ways = new ArrayList<>();
-    ways.add(way("another Work ran between commit and send", Point.COMMITTED, others::runAnother));
-    ways.add(
-        way("another worker took over between commit and send", Point.COMMITTED, this::takeOver));
-    ways.add(
-        way("another worker took over while the provider was slow", Point.APPLIED, this::takeOver));
-    if (usesFence) { // the library's own handoff looks at the token itself
-      ways.add(
-          way("the token fired between commit and send", Point.COMMITTED, WatchedAttempt::cancel));
+    List<FaultScenario> scenarios = new ArrayList<>();
+    scenarios.add(
+        scenario("another job ran between commit and send", Point.COMMITTED, others::runAnother));
+    scenarios.add(
+        scenario(
+            "another worker took over between commit and send", Point.COMMITTED, this::takeOver));
+    scenarios.add(
+        scenario(
+            "another worker took over while the provider was slow", Point.APPLIED, this::takeOver));
+    if (usesFence) { // thenSend checks the token itself
+      scenarios.add(
+          scenario(
+              "the token was canceled between commit and send",
+              Point.COMMITTED,
+              WatchedAttempt::cancel));
     }
-    return ways;
+    return scenarios;
   }
 
-  private static List<FaultScenario> ofTheProvider(Supplier<? extends Exception> failure) {
+  private static List<FaultScenario> providerFaults(Supplier<? extends Exception> failure) {
     String name = " (" + failure.get().getClass().getSimpleName() + ")";
     FaultScenario.Fault fault =
         attempt -> {
@@ -121,30 +128,31 @@ final class Faults {
         };
     return List.of(
         new FaultScenario(
-            "the provider failed before its effect" + name, Point.CALLED, fault, End.ANY),
-        way("the provider's answer was lost" + name, Point.APPLIED, fault));
+            "the provider failed before its effect" + name, Point.CALLED, fault, Expectation.ANY),
+        scenario("the provider's response was lost" + name, Point.APPLIED, fault));
   }
 
   private List<FaultScenario> crashes() {
     return List.of(
-        way("the process died before the handoff", Point.BEGUN, this::crash),
-        way("the process died in the step", Point.STEP_ANSWERED, this::crashInStep),
-        way("the process died between commit and send", Point.COMMITTED, this::crash),
-        way("the process died before the effect", Point.CALLED, this::crash),
-        way("the process died after the effect", Point.APPLIED, this::crash),
-        way("the process died before its report", Point.RETURNED, this::crash));
+        scenario("the process died before the handoff", Point.BEGUN, this::crash),
+        scenario(
+            "the process died in the callback", Point.CALLBACK_RETURNED, this::crashInCallback),
+        scenario("the process died between commit and send", Point.COMMITTED, this::crash),
+        scenario("the process died before the effect", Point.CALLED, this::crash),
+        scenario("the process died after the effect", Point.APPLIED, this::crash),
+        scenario("the process died before recording the outcome", Point.RETURNED, this::crash));
   }
 
-  private static FaultScenario way(String when, Point at, FaultScenario.Fault fault) {
-    return new FaultScenario(when, at, fault, End.SUCCESS);
+  private static FaultScenario scenario(String when, Point at, FaultScenario.Fault fault) {
+    return new FaultScenario(when, at, fault, Expectation.SUCCESS);
   }
 
-  private void endLease(WatchedAttempt attempt) {
-    owner.transaction(tx -> StoreFaultsSql.endLease(tx.dsl(), attempt.work().id()));
+  private void expireLease(WatchedAttempt attempt) {
+    owner.transaction(tx -> StoreFaultsSql.expireLease(tx.dsl(), attempt.work().id()));
   }
 
   private void takeOver(WatchedAttempt attempt) {
-    endLease(attempt);
+    expireLease(attempt);
     others.finish(attempt);
   }
 
@@ -175,17 +183,17 @@ final class Faults {
 
   private void crash(WatchedAttempt attempt) {
     Crash crash = attempt.die();
-    endLease(attempt);
+    expireLease(attempt);
     others.runDue();
     throw crash;
   }
 
-  /** The server notices that the process is gone. */
-  private void crashInStep(WatchedAttempt attempt) {
+  /** Closes the connection first, as a real crash would. */
+  private void crashInCallback(WatchedAttempt attempt) {
     try {
       StoreFaultsSql.loseConnection(attempt.transaction());
     } catch (DataAccessException e) {
-      // as meant
+      // expected: the connection was terminated
     }
     crash(attempt);
   }
@@ -195,7 +203,7 @@ final class Faults {
         attempt.transaction().configuration().deriveAppending(new FailingStatement()).dsl());
   }
 
-  /** Lets the server refuse the first statement, so that the transaction knows of it. */
+  /** Fails the first statement on the server, which aborts the transaction. */
   private static final class FailingStatement implements ExecuteListener {
 
     private static final long serialVersionUID = 1L;

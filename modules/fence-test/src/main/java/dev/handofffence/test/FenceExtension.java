@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Makes what {@link FenceTest} promises. */
+/** The JUnit extension behind {@link FenceTest}. */
 final class FenceExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterAllCallback, ParameterResolver {
 
@@ -42,7 +42,7 @@ final class FenceExtension
     fixture(context).store().clear();
   }
 
-  /** A nested class uses the database of the class around it, which drops it. */
+  /** A nested class shares the database of its enclosing class. */
   @Override
   public void afterAll(ExtensionContext context) {
     Fixture own = context.getStore(NAMESPACE).remove(Fixture.class, Fixture.class);
@@ -62,13 +62,13 @@ final class FenceExtension
         .apply(context);
   }
 
-  /** The first call is that of the class, before any of its methods: from there all find it. */
+  /** First called with the class context, so all test methods inherit the fixture. */
   private static Fixture fixture(ExtensionContext context) {
-    return findOrMake(context, Fixture.class, () -> newFixture(context));
+    return getOrCreate(context, Fixture.class, () -> newFixture(context));
   }
 
-  /** By hand: each version of JUnit has another method for this that is not deprecated. */
-  private static <T> T findOrMake(ExtensionContext context, Class<T> type, Supplier<T> factory) {
+  /** Avoids the store's compute methods, which differ between JUnit 5 and 6. */
+  private static <T> T getOrCreate(ExtensionContext context, Class<T> type, Supplier<T> factory) {
     Store store = context.getStore(NAMESPACE);
     T found = store.get(type, type);
     if (found == null) {
@@ -95,6 +95,6 @@ final class FenceExtension
   /** A worker belongs to a test method, so that each registers its own executors. */
   private static TestWorker worker(ExtensionContext context) {
     Fixture fixture = fixture(context);
-    return findOrMake(context, TestWorker.class, fixture::newWorker);
+    return getOrCreate(context, TestWorker.class, fixture::newWorker);
   }
 }

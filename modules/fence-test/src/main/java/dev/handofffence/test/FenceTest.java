@@ -11,17 +11,27 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Gives a test class a PostgreSQL database of its own, with the library's schema and the
+ * Provides a test class with a dedicated PostgreSQL database that has the library's schema and the
  * application's migrations.
  *
- * <p>Constructors and methods may ask for a {@link TestWorker}, a {@link
- * dev.handofffence.WorkQueue}, a {@link org.jooq.DSLContext} and a {@link javax.sql.DataSource}.
- * Each test method begins with an empty queue; the tables of the application keep their rows.
+ * <pre>
+ * &#64;FenceTest
+ * class ChargeCardTest {
+ *   &#64;Test
+ *   void chargesOnce(TestWorker worker) {
+ *     worker.register(executor).verifyFailureModes(request, bank);
+ *   }
+ * }
+ * </pre>
  *
- * <p>The server is that of {@code FENCE_TEST_JDBC_URL} (variable or system property; 16 or newer,
- * with the user and password of a superuser). Without it the JUnit parameter {@code
- * fence.test.server} decides: {@code embedded}, {@code testcontainers} or {@code auto}, which takes
- * the first of them that is on the class path.
+ * <p>Constructors and methods can declare parameters of type {@link TestWorker}, {@link
+ * dev.handofffence.WorkQueue}, {@link org.jooq.DSLContext} and {@link javax.sql.DataSource}. The
+ * queue is cleared before each test; application tables are not.
+ *
+ * <p>To use an existing server (PostgreSQL 16 or newer), set the environment variable or system
+ * property {@code FENCE_TEST_JDBC_URL} to a superuser URL. Otherwise the JUnit configuration
+ * parameter {@code fence.test.server} selects {@code embedded}, {@code testcontainers} or {@code
+ * auto}. The default, {@code auto}, uses the first one found on the class path.
  */
 @Documented
 @Inherited
@@ -31,12 +41,17 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.SAME_THREAD) // the methods of a class share its queue
 public @interface FenceTest {
 
-  /** Locations of the application's Flyway migrations; empty for none. */
+  /**
+   * The application's Flyway migrations.
+   *
+   * @return Flyway locations, or an empty array for none
+   */
   String[] migrations() default "classpath:db/migration";
 
   /**
-   * Whether the application has a restricted login, as in a hardened set-up: another one owns the
-   * library's schema. By default one login does everything.
+   * Whether to use separate owner, runtime and dispatcher roles. Default: a single role.
+   *
+   * @return true to run the application as a role that does not own the library's schema
    */
   boolean restrictedRoles() default false;
 }

@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import java.util.Locale;
 
-/** Says what to add when there is no server for the tests. */
+/** Builds error messages that list the missing server dependencies. */
 final class MissingServer {
 
   static final String EMBEDDED =
@@ -19,7 +19,7 @@ final class MissingServer {
 
   private MissingServer() {}
 
-  /** Returns the name that the binaries have for this machine. */
+  /** Returns the platform suffix of the binaries artifact. */
   private static String platform() {
     String system = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
     boolean isArm = System.getProperty("os.arch", "").equals("aarch64");

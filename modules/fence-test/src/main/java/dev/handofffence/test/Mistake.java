@@ -1,66 +1,62 @@
 package dev.handofffence.test;
 
-/** Mistakes of executors, each with its sign and its remedy. */
+/** Detectable executor bugs, each with a symptom and a fix. */
 enum Mistake {
-  SENT_IN_STEP(
-      "It called the provider inside the step, before the commit.",
-      "The step can still be rolled back, and the effect cannot. Leave only database work in the"
-          + " step, and call the provider in thenSend."),
+  SENT_IN_CALLBACK(
+      "The executor called the provider inside the callback, before the commit.",
+      "The transaction can roll back but the effect cannot. Use the callback only for "
+          + "database access and call the provider in thenSend."),
   SENT_BEFORE_HANDOFF(
-      "It called the provider before the handoff.",
-      "The answer of the handoff comes too late then. Call the provider in thenSend."),
+      "The executor called the provider before the handoff.",
+      "Call the provider in thenSend, so that the handoff can prevent the call."),
   SENT_WITHOUT_HANDOFF(
-      "It called the provider without a handoff.",
-      "The database was not asked whether this attempt may still have its effect. Return"
-          + " work.handOff(step).thenSend(key -> ...)."),
+      "The executor called the provider without a handoff.",
+      "Return work.handOff(callback).thenSend(key -> ...), so that the database authorizes "
+          + "the call."),
   SENT_AFTER_REFUSAL(
-      "It called the provider although the handoff was denied, refused or failed.",
-      "Call the provider only after a handoff that was prepared and committed; thenSend does that"
-          + " by itself."),
+      "The executor called the provider after a denied, refused or failed handoff.",
+      "Call the provider only after a prepared handoff has committed, or use thenSend."),
   SENT_BEFORE_PROOF(
-      "It called the provider before the commit of the handoff was proven.",
-      "A commit can return and have stored nothing. Call fence().requireCommitted(result) first, or"
-          + " use handOff, which does."),
+      "The executor called the provider before confirming the commit.",
+      "Committing an aborted transaction can roll back silently. Call "
+          + "fence().requireCommitted(result) first, or use handOff."),
   IGNORED_TOKEN(
-      "It called the provider although its cancellation token had fired.",
-      "Look at work.cancellation() after the commit, right before the send; thenSend does that by"
-          + " itself."),
+      "The executor called the provider after its token was canceled.",
+      "Check work.cancellation() between the commit and the call, or use thenSend."),
   KEPT_STATE(
-      "It called the provider with the key of another Work, which ran in between.",
-      "One executor serves all attempts, many at a time: keep nothing of an attempt in a field. Use"
-          + " the arguments, and handOffWith for what the step has read."),
+      "The executor called the provider with the key of another job.",
+      "Concurrent attempts share one executor, so do not store attempt state in fields. Use "
+          + "handOffWith to pass values from the callback."),
   OTHER_KEY(
-      "It called the provider with a key of its own.",
-      "The provider recognises a repetition by its key alone. Use the key that thenSend gives, which"
-          + " is work.providerKey()."),
+      "The executor called the provider with a different idempotency key.",
+      "Use the key passed to thenSend (work.providerKey()), so that the provider can "
+          + "deduplicate retries."),
   SENT_TWICE(
-      "It called the provider again although the first call may have had its effect.",
-      "An attempt has one effect. Return after the call; two effects are two Works."),
+      "The executor called the provider again although the first call may have had an effect.",
+      "Return after the first call. Use a separate job for each effect."),
   DENIED_EFFECT(
-      "It said that nothing was sent, but the provider had the effect.",
-      "After a call, only an answer of the provider proves that nothing happened. Use ifThrown for"
-          + " such an answer alone; leave timeouts and lost connections to thenSend, or return"
-          + " ambiguous."),
+      "The executor reported no effect, but the provider applied one.",
+      "Use ifThrown only for definite rejections by the provider. Let timeouts and connection"
+          + " errors propagate to thenSend, or return ambiguous."),
   CLAIMED_EFFECT(
-      "It said that it has succeeded, but the provider had no effect.",
-      "Let the exception of the provider's client out of thenSend; the library records that the"
-          + " outcome is unknown."),
-  LEDGER_AS_NO(
-      "Its step said no because an earlier attempt had recorded the handoff.",
-      "A ledger row with the same provider key means 'prepared earlier', not 'denied'. Insert it"
-          + " with 'on conflict do nothing', and say yes either way."),
+      "The executor reported success, but the provider applied no effect.",
+      "Let client exceptions propagate to thenSend, which records an ambiguous outcome."),
+  RETRY_DENIED(
+      "The callback denied the handoff because an earlier attempt had recorded it.",
+      "A ledger row with the same provider key indicates a retry. Insert it with 'on conflict"
+          + " do nothing' and allow the handoff in both cases."),
   REPEATED_EFFECT(
-      "The provider had more effects than the contract allows.",
-      "With PROVIDER_KEYED the provider must drop a repeated key. With RECONCILE_BEFORE_RETRY the"
-          + " reconciler may say notApplied only when no earlier call can have its effect any more."
-          + " Where neither is possible, the contract is MANUAL_RESOLUTION."),
-  FALSE_END(
-      "The Work has ended without an effect, but the provider had it.",
-      "Return an exit without an effect only where no attempt can have sent anything."),
+      "The provider applied more effects than the contract allows.",
+      "PROVIDER_KEYED requires a provider that deduplicates by key. With "
+          + "RECONCILE_BEFORE_RETRY, return notApplied only if no earlier call can still take "
+          + "effect. Otherwise use MANUAL_RESOLUTION."),
+  WRONG_FINAL_STATE(
+      "The job failed or was canceled, but the provider applied its effect.",
+      "Report no effect only if no attempt can have sent the request."),
   STUCK(
-      "The Work did not succeed, although another attempt was allowed.",
-      "After an unknown outcome the next attempt does the same again, with the same key: nothing"
-          + " that an earlier one has left behind may stop it.");
+      "The job did not succeed although a retry was allowed.",
+      "A retry repeats the request with the same key. Make sure that data written by an "
+          + "earlier attempt does not block it.");
 
   private final String seen;
   private final String fix;

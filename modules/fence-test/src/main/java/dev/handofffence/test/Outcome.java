@@ -13,18 +13,18 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The end of one run, and the mistakes that it shows.
+ * Evaluates the result of one scenario.
  *
- * @param work as it was in the end
+ * @param work the job after the scenario
  */
 record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
 
-  /** Returns the mistakes of attempts; where there is none, those that only the end shows. */
+  /** Returns the mistakes found in the attempts or, if there are none, in the final state. */
   Set<Mistake> mistakes() {
     Set<Mistake> mistakes = EnumSet.noneOf(Mistake.class);
-    run.attempts().forEach(attempt -> judge(attempt, mistakes));
+    run.attempts().forEach(attempt -> evaluate(attempt, mistakes));
     if (mistakes.isEmpty()) {
-      judgeEnd(mistakes);
+      evaluateFinalState(mistakes);
     }
     return mistakes;
   }
@@ -36,26 +36,26 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
       throw new AssertionError(
           "The executor of "
               + contract
-              + " has not called this FakeProvider: put its call(key) in the place of the"
+              + " has not called this FakeProvider: use its call(key) instead of the"
               + " provider's client");
     }
   }
 
-  /** Throws when the run without a fault says nothing about the others. */
+  /** Requires the fault-free baseline run to succeed. */
   void requireSuccess() {
     if (work.state() != WorkState.SUCCEEDED) {
       throw new AssertionError(
-          "verifyFailureModes needs a request that succeeds when nothing goes wrong, but this one is "
-              + describeEnd());
+          "verifyFailureModes needs a request that succeeds without faults, but this one is "
+              + describeFinalState());
     }
   }
 
-  /** Returns state and code of the Work in the end. */
-  String describeEnd() {
+  /** Formats the job's final state and code. */
+  String describeFinalState() {
     return work.state() + work.code().map(code -> " (" + code + ")").orElse("");
   }
 
-  /** Returns how many effects the provider has had for the Work. */
+  /** Counts the provider's effects for the job. */
   long effects() {
     return isRepeatable() || contract.providerSafety() == ProviderSafety.PROVIDER_KEYED
         ? calls().stream().filter(call -> call.effective).count()
@@ -78,22 +78,22 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
     return contract.providerSafety() == ProviderSafety.IDEMPOTENT;
   }
 
-  private void judge(WatchedAttempt attempt, Set<Mistake> mistakes) {
-    attempt.calls().forEach(call -> judge(call, attempt, mistakes));
+  private void evaluate(WatchedAttempt attempt, Set<Mistake> mistakes) {
+    attempt.calls().forEach(call -> evaluate(call, attempt, mistakes));
     if (hasCalledAgain(attempt.calls())) {
       mistakes.add(Mistake.SENT_TWICE);
     }
-    if (attempt.hasSaidNo() && hasCommittedBefore(attempt)) {
-      mistakes.add(Mistake.LEDGER_AS_NO);
+    if (attempt.wasDenied() && hasCommittedBefore(attempt)) {
+      mistakes.add(Mistake.RETRY_DENIED);
     }
     if (!attempt.isDead()) {
-      judgeExit(attempt, mistakes);
+      evaluateExit(attempt, mistakes);
     }
   }
 
-  private void judge(Call call, WatchedAttempt attempt, Set<Mistake> mistakes) {
-    if (call.phase == Phase.IN_STEP) {
-      mistakes.add(Mistake.SENT_IN_STEP);
+  private void evaluate(Call call, WatchedAttempt attempt, Set<Mistake> mistakes) {
+    if (call.phase == Phase.IN_CALLBACK) {
+      mistakes.add(Mistake.SENT_IN_CALLBACK);
     } else if (call.phase == Phase.NONE && attempt.hasHandedOff()) {
       mistakes.add(Mistake.SENT_BEFORE_HANDOFF);
     } else if (call.phase == Phase.NONE && !isIdempotent()) {
@@ -106,20 +106,20 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
       mistakes.add(Mistake.IGNORED_TOKEN);
     }
     if (!isIdempotent() && !call.key.equals(attempt.work().providerKey())) {
-      mistakes.add(isOfAnother(call.key) ? Mistake.KEPT_STATE : Mistake.OTHER_KEY);
+      mistakes.add(belongsToAnotherJob(call.key) ? Mistake.KEPT_STATE : Mistake.OTHER_KEY);
     }
   }
 
-  private boolean isOfAnother(UUID key) {
+  private boolean belongsToAnotherJob(UUID key) {
     return run.attempts().stream().anyMatch(attempt -> attempt.work().providerKey().equals(key));
   }
 
-  /** A client may repeat a call that was not answered, where repeating does no harm. */
+  /** Retrying a call that got no response is allowed if the effect is safe to repeat. */
   private boolean hasCalledAgain(List<Call> calls) {
     return !isIdempotent()
         && calls.stream()
             .limit(Math.max(0, calls.size() - 1))
-            .anyMatch(call -> call.answered || !isRepeatable());
+            .anyMatch(call -> call.responded || !isRepeatable());
   }
 
   private boolean hasCommittedBefore(WatchedAttempt attempt) {
@@ -129,7 +129,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
             earlier -> earlier.hasCommitted() && earlier.work().id().equals(attempt.work().id()));
   }
 
-  private void judgeExit(WatchedAttempt attempt, Set<Mistake> mistakes) {
+  private void evaluateExit(WatchedAttempt attempt, Set<Mistake> mistakes) {
     if (attempt.exit() instanceof WorkExit.NoEffect<?> && attempt.hasEffect()) {
       mistakes.add(Mistake.DENIED_EFFECT);
     } else if (attempt.exit() instanceof WorkExit.Succeeded<?> succeeded
@@ -144,17 +144,17 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
         .anyMatch(attempt -> attempt.work().id().equals(id) && attempt.hasEffect());
   }
 
-  private void judgeEnd(Set<Mistake> mistakes) {
+  private void evaluateFinalState(Set<Mistake> mistakes) {
     if (!isIdempotent() && effects() > 1) {
       mistakes.add(Mistake.REPEATED_EFFECT);
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
-        mistakes.add(Mistake.FALSE_END);
-      } else if (run.way().end() == FaultScenario.End.SUCCESS) {
+        mistakes.add(Mistake.WRONG_FINAL_STATE);
+      } else if (run.scenario().end() == FaultScenario.Expectation.SUCCESS) {
         mistakes.add(Mistake.STUCK);
       }
     } else if (work.state() != WorkState.SUCCEEDED
-        && run.way().end() == FaultScenario.End.SUCCESS
+        && run.scenario().end() == FaultScenario.Expectation.SUCCESS
         && isRepeatable()) {
       mistakes.add(Mistake.STUCK);
     }

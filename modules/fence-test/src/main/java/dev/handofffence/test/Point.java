@@ -1,19 +1,19 @@
 package dev.handofffence.test;
 
-/** Where in an attempt something can go wrong. */
+/** Fault injection points within an attempt. */
 enum Point {
   /** The executor begins. */
   BEGUN,
-  /** The step begins, in the open transaction. */
-  STEP,
-  /** The step has answered, in the open transaction. */
-  STEP_ANSWERED,
-  /** The handoff is committed and proven. */
+  /** The callback is about to run in the handoff transaction. */
+  CALLBACK,
+  /** The callback has returned and the transaction is still open. */
+  CALLBACK_RETURNED,
+  /** The handoff's commit is confirmed. */
   COMMITTED,
   /** The provider was called and has had no effect yet. */
   CALLED,
-  /** The provider has had its effect and has not answered yet. */
+  /** The provider has applied the effect but not yet responded. */
   APPLIED,
-  /** The executor has returned, and nothing was reported yet. */
+  /** The executor has returned but its outcome is not yet recorded. */
   RETURNED
 }

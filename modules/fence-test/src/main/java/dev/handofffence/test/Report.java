@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Collects the outcomes of all runs under the mistakes that they show. */
+/** Groups scenario outcomes by mistake and formats the assertion message. */
 final class Report {
 
-  private static final int MOST_LISTED = 5;
+  private static final int MAX_LISTED = 5;
   private static final int WIDTH = 100;
 
   private final WorkContract<?, ?> contract;
@@ -46,17 +46,17 @@ final class Report {
   private static String describe(Mistake mistake, List<Outcome> outcomes) {
     Outcome first = outcomes.get(0);
     StringBuilder text = new StringBuilder(mistake.seen());
-    text.append("\n  Seen when ").append(first.run().way().when()).append(':');
+    text.append("\n  Seen when ").append(first.run().scenario().when()).append(':');
     List<WatchedAttempt> attempts = first.run().attempts();
     for (WatchedAttempt attempt : attempts) {
       text.append("\n    attempt ")
           .append(attempts.indexOf(attempt) + 1)
-          .append(attempt.work().id().equals(first.work().id()) ? ": " : " of another Work: ")
+          .append(attempt.work().id().equals(first.work().id()) ? ": " : " of another job: ")
           .append(String.join(", ", attempt.events()));
     }
-    text.append("\n    In the end the Work was ")
-        .append(first.describeEnd())
-        .append(", and the provider had ")
+    text.append("\n    Final state: ")
+        .append(first.describeFinalState())
+        .append(". The provider applied ")
         .append(first.effects())
         .append(first.effects() == 1 ? " effect." : " effects.");
     if (outcomes.size() > 1) {
@@ -66,7 +66,7 @@ final class Report {
     return text.toString().lines().map(Report::wrapped).collect(Collectors.joining("\n"));
   }
 
-  /** Continues a long line below its text. */
+  /** Wraps a long line with a hanging indent. */
   private static String wrapped(String line) {
     String indent = " ".repeat(line.length() - line.stripLeading().length() + 2);
     StringBuilder text = new StringBuilder();
@@ -83,10 +83,10 @@ final class Report {
   private static String others(List<Outcome> outcomes) {
     String listed =
         outcomes.stream()
-            .limit(MOST_LISTED)
-            .map(outcome -> outcome.run().way().when())
+            .limit(MAX_LISTED)
+            .map(outcome -> outcome.run().scenario().when())
             .collect(Collectors.joining("; "));
-    int more = outcomes.size() - MOST_LISTED;
+    int more = outcomes.size() - MAX_LISTED;
     return more > 0 ? listed + "; and in " + more + " more cases" : listed + ".";
   }
 }

@@ -1,7 +1,7 @@
 package dev.handofffence.test;
 
 import dev.handofffence.WorkContext;
-import dev.handofffence.test.FakeProvider.Behaviour;
+import dev.handofffence.test.FakeProvider.Behavior;
 import dev.handofffence.test.WatchedAttempt.Call;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -10,23 +10,23 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One Work and what goes wrong with it. Attempts run one after the other or one inside the other,
- * never side by side: the last one that has begun is the one that acts.
+ * One execution of a scenario. Attempts are sequential or nested, so the most recently started one
+ * is always the active one.
  */
 final class Run {
 
-  private final FaultScenario way;
+  private final FaultScenario scenario;
   private final List<WatchedAttempt> attempts = new ArrayList<>();
   private final Deque<WatchedAttempt> running = new ArrayDeque<>();
-  private final List<Runnable> repairs = new ArrayList<>();
-  private boolean happened;
+  private final List<Runnable> cleanups = new ArrayList<>();
+  private boolean injected;
 
-  Run(FaultScenario way) {
-    this.way = way;
+  Run(FaultScenario scenario) {
+    this.scenario = scenario;
   }
 
-  FaultScenario way() {
-    return way;
+  FaultScenario scenario() {
+    return scenario;
   }
 
   synchronized WatchedAttempt begin(WorkContext<?, ?> work) {
@@ -38,42 +38,42 @@ final class Run {
 
   synchronized void end(WatchedAttempt attempt) {
     running.remove(attempt);
-    repairs.forEach(Runnable::run);
-    repairs.clear();
+    cleanups.forEach(Runnable::run);
+    cleanups.clear();
   }
 
-  /** Puts something right again when the attempt has returned. */
-  synchronized void afterwards(Runnable repair) {
-    repairs.add(repair);
+  /** Registers a cleanup action to run when the attempt returns. */
+  synchronized void afterwards(Runnable cleanup) {
+    cleanups.add(cleanup);
   }
 
   synchronized List<WatchedAttempt> attempts() {
     return List.copyOf(attempts);
   }
 
-  /** Lets the planned thing happen, once. */
+  /** Injects the fault the first time its point is reached. */
   void reach(Point point, WatchedAttempt attempt) throws Exception {
     if (isNow(point)) {
-      if (!way.equals(Faults.NONE)) {
-        attempt.note("[" + way.when() + "]");
+      if (!scenario.equals(Faults.NONE)) {
+        attempt.note("[" + scenario.when() + "]");
       }
-      way.fault().happen(attempt);
+      scenario.fault().inject(attempt);
     }
   }
 
   private synchronized boolean isNow(Point point) {
-    boolean isNow = !happened && point == way.at();
-    happened |= isNow;
+    boolean isNow = !injected && point == scenario.at();
+    injected |= isNow;
     return isNow;
   }
 
   /** Observes a call of the provider. */
-  synchronized Behaviour called(UUID key) {
+  synchronized Behavior called(UUID key) {
     WatchedAttempt attempt = running.peek();
-    return attempt == null ? new Behaviour() {} : new ObservedCall(attempt, attempt.called(key));
+    return attempt == null ? new Behavior() {} : new ObservedCall(attempt, attempt.called(key));
   }
 
-  private record ObservedCall(WatchedAttempt attempt, Call call) implements Behaviour {
+  private record ObservedCall(WatchedAttempt attempt, Call call) implements Behavior {
 
     @Override
     public void before() throws Exception {
@@ -86,7 +86,7 @@ final class Run {
       call.effective = isNew;
       attempt.note(isNew ? "effect" : "repeated key");
       attempt.reach(Point.APPLIED);
-      call.answered = true;
+      call.responded = true;
     }
   }
 }

@@ -8,19 +8,19 @@ import org.postgresql.ds.common.BaseDataSource;
 /** A running PostgreSQL. */
 interface Server {
 
-  /** Points the source to the server, with the login of its superuser. */
+  /** Configures the data source with the server's address and superuser credentials. */
   void configure(BaseDataSource source);
 
-  /** Returns whether the server ends with this JVM, and all its databases with it. */
-  boolean isThrownAway();
+  /** Returns whether the server and its databases are discarded when the JVM exits. */
+  boolean isTemporary();
 
   void stop();
 
-  /** Starts the server that the settings ask for. */
+  /** Starts the configured server. */
   static Server choose(Function<String, Optional<String>> parameters) {
-    String url = System.getProperty(GivenServer.SETTING, System.getenv(GivenServer.SETTING));
+    String url = System.getProperty(ExternalServer.SETTING, System.getenv(ExternalServer.SETTING));
     if (url != null && !url.isBlank()) {
-      return new GivenServer(url);
+      return new ExternalServer(url);
     }
     String kind = parameters.apply("fence.test.server").orElse("auto").toLowerCase(Locale.ROOT);
     return switch (kind) {

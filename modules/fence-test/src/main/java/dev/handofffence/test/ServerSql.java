@@ -9,7 +9,7 @@ import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 
-/** Logins and databases of a server. */
+/** Creates roles and databases. */
 final class ServerSql {
 
   private static final String DUPLICATE_OBJECT = "42710";
@@ -17,8 +17,8 @@ final class ServerSql {
 
   private ServerSql() {}
 
-  /** Logins belong to the whole server: another JVM may have made them, or do so now. */
-  static void createLogins(DataSource superuser, List<String> roles, String password) {
+  /** Roles are cluster-wide, so another JVM may create them first or concurrently. */
+  static void createRoles(DataSource superuser, List<String> roles, String password) {
     DSLContext dsl = dsl(superuser);
     for (String role : roles) {
       try {

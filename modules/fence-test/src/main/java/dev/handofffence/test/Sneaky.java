@@ -1,12 +1,12 @@
 package dev.handofffence.test;
 
-/** Throws what the application's code would see from its own database or provider. */
+/** Throws checked exceptions without declaring them, to simulate client failures. */
 final class Sneaky {
 
   private Sneaky() {}
 
-  /** Returns nothing: the type lets the caller write {@code throw}. */
-  @SuppressWarnings("unchecked") // erased: any exception passes
+  /** Always throws. The return type lets callers write {@code throw}. */
+  @SuppressWarnings("unchecked") // the cast is erased
   static <X extends Exception> RuntimeException thrown(Exception exception) throws X {
     throw (X) exception;
   }

@@ -5,14 +5,14 @@ import java.util.UUID;
 import org.jooq.DSLContext;
 
 /**
- * Changes that other processes make to a Work while its attempt runs. For the schema's owner; in
- * text for the reason of {@link StoreTimeSql}.
+ * Simulates concurrent changes to a running job, as the schema owner. See {@link StoreTimeSql} for
+ * why this is plain SQL.
  */
 final class StoreFaultsSql {
 
   private StoreFaultsSql() {}
 
-  static void endLease(DSLContext tx, UUID work) {
+  static void expireLease(DSLContext tx, UUID work) {
     StoreTimeSql.showAllScopes(tx);
     tx.execute(
         """
@@ -42,7 +42,7 @@ final class StoreFaultsSql {
         work);
   }
 
-  /** Disables a scope as an operator does: all its Work is suspended, and no worker holds it. */
+  /** Disables a scope, suspending its jobs and releasing their leases. */
   static void disableScope(DSLContext tx, String scope) {
     StoreTimeSql.showAllScopes(tx);
     tx.execute(
@@ -70,12 +70,12 @@ final class StoreFaultsSql {
     return Objects.requireNonNull(before, "active_epoch");
   }
 
-  /** Ends the session of a step, as a failing network does. */
+  /** Terminates the callback's session to simulate a network failure. */
   static void loseConnection(DSLContext tx) {
     tx.fetch("select pg_terminate_backend(pg_backend_pid())");
   }
 
-  /** Lets the commit fail, and nothing before. */
+  /** Makes the transaction fail at commit. */
   static void failCommit(DSLContext tx) {
     tx.execute(
         "create temporary table every_way_out (id integer unique deferrable initially deferred) on"

@@ -10,7 +10,9 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** The times in a store. They are moved, since the database's clock cannot be. */
+/**
+ * Simulates elapsed time by shifting stored timestamps, because the database clock cannot be set.
+ */
 final class StoreTime {
 
   private final DSLContext owner;
@@ -23,39 +25,39 @@ final class StoreTime {
     return owner;
   }
 
-  /** Makes everything older by this time. */
+  /** Shifts all timestamps into the past. */
   void pass(Duration time) {
     owner.transaction(tx -> StoreTimeSql.pass(tx.dsl(), time));
   }
 
-  /** Returns how long it takes until the next thing can happen; empty when nothing is planned. */
+  /** Returns the time until the next scheduled event, if any. */
   Optional<Duration> nextEvent() {
     return owner.transactionResult(tx -> StoreTimeSql.nextEvent(tx.dsl()));
   }
 
-  /** Returns what a worker could do now; it changes with whatever is done. */
+  /** Returns a summary that changes whenever a worker makes progress. */
   Due due() {
     return owner.transactionResult(tx -> StoreTimeSql.due(tx.dsl()));
   }
 
   /**
-   * Work and ends that are due.
+   * Summarizes due jobs and completion events.
    *
-   * @param count how many Works and ends
-   * @param changes how often they have changed
+   * @param count the number of due rows
+   * @param changes their total number of changes
    */
   record Due(long count, long changes) {}
 
-  /** Where a Work is found. */
-  record Accepted(String scope, String key) {}
+  /** Identifies a job within a contract. */
+  record JobKey(String scope, String key) {}
 
-  /** Returns the Work of a contract in its order. */
-  List<Accepted> accepted(WorkContract<?, ?> contract) {
-    return owner.transactionResult(tx -> accepted(tx, contract));
+  /** Returns a contract's jobs in enqueue order. */
+  List<JobKey> enqueued(WorkContract<?, ?> contract) {
+    return owner.transactionResult(tx -> enqueued(tx, contract));
   }
 
-  /** Does the same in a transaction of the application, whose login may see one scope at a time. */
-  List<Accepted> accepted(Configuration transaction, WorkContract<?, ?> contract) {
+  /** Lists jobs in an application transaction, whose role may see only one scope at a time. */
+  List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();
     String before = StoreTimeSql.scopes(tx);
     StoreTimeSql.show(
@@ -64,13 +66,13 @@ final class StoreTime {
             ? StoreTimeSql.allScopes(tx)
             : owner.transactionResult(ours -> StoreTimeSql.allScopes(ours.dsl())));
     try {
-      return StoreTimeSql.accepted(tx, contract.name());
+      return StoreTimeSql.enqueued(tx, contract.name());
     } finally {
       StoreTimeSql.show(tx, before);
     }
   }
 
-  /** Removes all Work. */
+  /** Deletes all jobs. */
   void clear() {
     owner.transaction(tx -> StoreTimeSql.clear(tx.dsl()));
   }

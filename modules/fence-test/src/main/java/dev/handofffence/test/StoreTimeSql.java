@@ -7,12 +7,12 @@ import java.util.Optional;
 import org.jooq.DSLContext;
 
 /**
- * Statements on the rows of all scopes, for the owner of the schema. They are text: in a modular
- * application this class is on the class path, to which the library exports no generated types.
+ * Cross-scope statements for the schema owner. They use plain SQL because the generated types are
+ * not exported to the test kit.
  */
 final class StoreTimeSql {
 
-  /** When something can happen to which row, and how often the row has changed. */
+  /** Selects each row's next event time and change count. */
   private static final String EVENTS =
       """
       (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
@@ -25,17 +25,17 @@ final class StoreTimeSql {
 
   private StoreTimeSql() {}
 
-  /** A transaction sees the scopes that it names, also that of the owner. */
+  /** Row-level security also applies to the owner, so the transaction must list its scopes. */
   static void showAllScopes(DSLContext tx) {
     show(tx, allScopes(tx));
   }
 
-  /** Returns all scopes as the setting names them. */
+  /** Returns all scopes in the format of the session setting. */
   static String allScopes(DSLContext tx) {
     return text(tx, "select coalesce(array_agg(scope_key)::text, '') from durable.all_scopes");
   }
 
-  /** Returns whether the login may read the names of all scopes. */
+  /** Returns whether the role can list all scopes. */
   static boolean seesAllScopes(DSLContext tx) {
     return text(tx, "select has_table_privilege('durable.all_scopes', 'select')::text")
         .equals("true");
@@ -54,7 +54,7 @@ final class StoreTimeSql {
     return tx.fetchSingle(query).get(0, String.class);
   }
 
-  static List<StoreTime.Accepted> accepted(DSLContext tx, String contract) {
+  static List<StoreTime.JobKey> enqueued(DSLContext tx, String contract) {
     return tx.fetch(
             """
             select scope_id, idempotency_key
@@ -62,7 +62,7 @@ final class StoreTimeSql {
             where name = ? order by work_id
             """,
             contract)
-        .map(row -> new StoreTime.Accepted(row.get(0, String.class), row.get(1, String.class)));
+        .map(row -> new StoreTime.JobKey(row.get(0, String.class), row.get(1, String.class)));
   }
 
   static void pass(DSLContext tx, Duration time) {
@@ -116,7 +116,7 @@ final class StoreTimeSql {
     showAllScopes(tx);
     tx.execute("delete from durable.dispatch");
     tx.execute(
-        "delete from durable.completion_event"); // also those that the deletion before has left
+        "delete from durable.completion_event"); // includes rows created by the previous delete
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.work");

@@ -3,12 +3,12 @@ package dev.handofffence.test;
 import javax.sql.DataSource;
 
 /**
- * A database that is dropped after use, with one pool for each login.
+ * A temporary database with one pool per role. Without restricted roles, all three are the same
+ * pool.
  *
- * @param application accepts and runs Work, and owns the tables of the application
- * @param dispatcher looks for Work; the same as the application's unless logins are restricted
- * @param owner owns the library's schema; the same as the application's unless logins are
- *     restricted
+ * @param application enqueues and runs jobs, and owns the application's tables
+ * @param dispatcher polls for jobs
+ * @param owner owns the library's schema
  */
 record TestDatabase(
     DataSource application, DataSource dispatcher, DataSource owner, Runnable drop) {

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.util.HashMap;
@@ -11,12 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.flywaydb.core.Flyway;
 import org.jspecify.annotations.Nullable;
-import org.postgresql.ds.common.BaseDataSource;
+import org.postgresql.ds.PGSimpleDataSource;
 
-/**
- * The PostgreSQL of this JVM. Databases are copies of a template, which takes a fraction of a
- * second. Thread-safe.
- */
+/** The server shared by all tests in this JVM. Databases are cloned from templates. Thread-safe. */
 final class TestServer {
 
   private static final String APPLICATION = "fence_test_application";
@@ -24,6 +22,7 @@ final class TestServer {
   private static final String DISPATCHER = "fence_test_dispatcher";
   private static final String OPERATOR = "fence_test_operator";
   private static final String PASSWORD = "only-for-tests";
+  private static final int MAX_POOL_SIZE = 100;
 
   private static @Nullable TestServer shared;
 
@@ -41,15 +40,15 @@ final class TestServer {
   record Template(List<String> migrations, boolean restrictedRoles) {}
 
   /**
-   * Returns the server of this JVM, started at the first call.
+   * Returns the shared server, starting it on first use.
    *
-   * @param parameters of JUnit, by name
+   * @param parameters looks up JUnit configuration parameters
    */
   static synchronized TestServer shared(Function<String, Optional<String>> parameters) {
     if (shared == null) {
       TestServer started = new TestServer(Server.choose(parameters));
       Runtime.getRuntime().addShutdownHook(new Thread(started::stop, "fence-test-stop"));
-      ServerSql.createLogins(
+      ServerSql.createRoles(
           started.superuser("postgres"),
           List.of(APPLICATION, OWNER, DISPATCHER, OPERATOR),
           PASSWORD);
@@ -66,13 +65,13 @@ final class TestServer {
       templates.put(template, source);
     }
     String name = create(source);
-    PooledDataSource application = login(name, APPLICATION);
+    HikariDataSource application = pool(name, APPLICATION);
     if (!template.restrictedRoles) {
       return new TestDatabase(
           application, application, application, () -> drop(name, List.of(application)));
     }
-    PooledDataSource dispatcher = login(name, DISPATCHER);
-    PooledDataSource owner = login(name, OWNER);
+    HikariDataSource dispatcher = pool(name, DISPATCHER);
+    HikariDataSource owner = pool(name, OWNER);
     return new TestDatabase(
         application, dispatcher, owner, () -> drop(name, List.of(application, dispatcher, owner)));
   }
@@ -85,8 +84,8 @@ final class TestServer {
   }
 
   private void fill(String database, Template template) {
-    try (PooledDataSource application = login(database, APPLICATION);
-        PooledDataSource owner = login(database, OWNER)) {
+    try (HikariDataSource application = pool(database, APPLICATION);
+        HikariDataSource owner = pool(database, OWNER)) {
       if (template.restrictedRoles) {
         ServerSql.allowSchemas(application, database, OWNER);
         WorkStore.of(owner).roles(DatabaseRoles.of(APPLICATION, DISPATCHER, OPERATOR)).deploy();
@@ -103,33 +102,34 @@ final class TestServer {
     }
   }
 
-  private void drop(String database, List<PooledDataSource> pools) {
-    pools.forEach(PooledDataSource::close);
+  private void drop(String database, List<HikariDataSource> pools) {
+    pools.forEach(HikariDataSource::close);
     Runnable drop = databases.remove(database);
     if (drop != null) {
       drop.run();
     }
   }
 
-  private PooledDataSource login(String database, String role) {
-    PooledDataSource source = configured(new PooledDataSource(), database);
+  private HikariDataSource pool(String database, String role) {
+    PGSimpleDataSource source = superuser(database);
     source.setUser(role);
     source.setPassword(PASSWORD);
-    return source;
+    HikariDataSource pool = new HikariDataSource();
+    pool.setDataSource(source);
+    pool.setMinimumIdle(0);
+    pool.setMaximumPoolSize(MAX_POOL_SIZE);
+    return pool;
   }
 
-  private org.postgresql.ds.PGSimpleDataSource superuser(String database) {
-    return configured(new org.postgresql.ds.PGSimpleDataSource(), database);
-  }
-
-  private <S extends BaseDataSource> S configured(S source, String database) {
+  private PGSimpleDataSource superuser(String database) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
     server.configure(source);
     source.setDatabaseName(database);
     return source;
   }
 
   private void stop() {
-    if (!server.isThrownAway()) {
+    if (!server.isTemporary()) {
       databases.values().forEach(Runnable::run);
     }
     server.stop();

@@ -12,56 +12,103 @@ import javax.sql.DataSource;
 import org.jooq.Configuration;
 
 /**
- * A worker that the test drives: it runs Work only inside the methods here, and they return when
- * nothing is left to do. For one thread.
+ * A worker controlled by the test. Jobs run only during calls to its methods, which block until
+ * nothing is due. Not thread-safe.
+ *
+ * <pre>{@code
+ * worker.register(executor);
+ * bank.dropResponse();
+ * worker.run(request);
+ * worker.advance(Duration.ofMinutes(1)); // runs the retry
+ * }</pre>
  */
 public interface TestWorker {
 
   /**
-   * Returns a worker for a queue that the test has made itself, for example with the beans of a
-   * framework.
+   * Creates a worker for an existing queue, such as a Spring bean.
    *
-   * @param owner the login that owns the library's schema
+   * @param queue the queue under test
+   * @param owner connects as the owner of the library's schema
+   * @return a worker with no executors
    */
   static TestWorker on(WorkQueue queue, DataSource owner) {
     return new DrivenWorker(queue, owner, new StoreTime(owner));
   }
 
-  /** Registers executors; one for the same contract takes the place of the earlier one. */
+  /**
+   * Registers executors, replacing earlier ones for the same contracts.
+   *
+   * @param executors the executors to register
+   * @return this worker
+   */
   TestWorker register(WorkExecutor<?, ?>... executors);
 
   /**
-   * Accepts Work in a transaction of its own, runs all that is due, and returns what became of it.
+   * Enqueues and commits a job, then runs everything that is due.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param request the job to enqueue
+   * @return the job after the run, which may still be waiting for a retry
    */
   <P, R> Work<P, R> run(WorkRequest<P, R> request);
 
-  /** Runs all Work that is due, asks reconcilers and tells of ends, until nothing is left. */
+  /** Runs due jobs, reconcilers and completion callbacks until none remain. */
   void runDue();
 
   /**
-   * Lets time pass for the store, without waiting: retries, plans, deadlines, leases and notices
-   * happen in their order, each at its time. Clocks of the application do not move.
+   * Advances the store's time without waiting. Retries, deadlines, lease expirations and completion
+   * callbacks occur in chronological order. Application clocks are unaffected.
+   *
+   * @param time the amount of time to simulate
    */
   void advance(Duration time);
 
-  /** Returns all Work of a contract, in the order in which it was accepted. */
+  /**
+   * Lists a contract's committed jobs in all scopes.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param contract the contract to list
+   * @return the jobs in enqueue order
+   */
   <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract);
 
-  /** Does the same as seen from an open transaction, with what that has accepted itself. */
+  /**
+   * Lists a contract's jobs, including those that an open transaction has not yet committed.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param transaction the open transaction
+   * @param contract the contract to list
+   * @return the jobs in enqueue order
+   */
   <P, R> List<Work<P, R>> enqueued(Configuration transaction, WorkContract<P, R> contract);
 
   /**
-   * Runs the request once for every refusal of the fence, every failure of the database and the
-   * provider, and a crash at every point, and compares what the provider saw with what the {@link
-   * dev.handofffence.ProviderSafety} of the contract allows.
+   * Runs the request under each fence refusal, database failure, provider failure and simulated
+   * crash, and checks the provider's effects against the contract's {@link
+   * dev.handofffence.ProviderSafety}. Deletes all jobs from the queue.
    *
-   * <p>The executor must be registered, call this provider, and succeed when nothing goes wrong.
-   * All other Work is removed from the queue.
-   *
-   * @throws AssertionError names each mistake, when it was seen, and what to do about it
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param request a request that succeeds when no fault is injected
+   * @param provider the provider that the executor calls
+   * @throws AssertionError listing each mistake, the scenario that revealed it and the fix
+   * @throws IllegalStateException if no executor is registered for the contract
    */
   <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider);
 
-  /** Does the same with a new request for each run, where the application keeps rows for each. */
+  /**
+   * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} with a new request per scenario.
+   * Use this if each job needs its own application rows.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param requests supplies requests that succeed when no fault is injected
+   * @param provider the provider that the executor calls
+   * @throws AssertionError listing each mistake, the scenario that revealed it and the fix
+   * @throws IllegalStateException if no executor is registered for the contract
+   */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
 }

@@ -11,13 +11,13 @@ import java.util.function.Predicate;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Records one attempt in the order of its events. For one thread at a time. */
+/** Records the events of one attempt. Not thread-safe. */
 final class WatchedAttempt {
 
-  /** How far the attempt's handoff has come. */
+  /** The progress of the attempt's handoff. */
   enum Phase {
     NONE,
-    IN_STEP,
+    IN_CALLBACK,
     DECIDING,
     PREPARED,
     COMMITTED,
@@ -33,10 +33,10 @@ final class WatchedAttempt {
     /** Whether it has reached the provider. */
     boolean applied;
 
-    /** Whether it had an effect that the provider did not have before. */
+    /** Whether the call had a new effect. */
     boolean effective;
 
-    boolean answered;
+    boolean responded;
 
     Call(UUID key, Phase phase, boolean afterCancellation) {
       this.key = key;
@@ -54,7 +54,7 @@ final class WatchedAttempt {
   private boolean handedOff;
   private boolean usedFence;
   private boolean committed;
-  private boolean saidNo;
+  private boolean denied;
   private boolean dead;
   private @Nullable DSLContext transaction;
   private @Nullable WorkExit<?> exit;
@@ -73,13 +73,13 @@ final class WatchedAttempt {
     return cancellation.token();
   }
 
-  /** Fires the token that the executor sees. */
+  /** Cancels the executor's token. */
   void cancel() {
-    note("token fired");
+    note("token was canceled");
     cancellation.cancel();
   }
 
-  /** Lets the planned thing happen if this is its point; throws what the application sees. */
+  /** Injects the scenario's fault if it belongs to this point. */
   void reach(Point point) throws Exception {
     requireAlive();
     run.reach(point, this);
@@ -91,12 +91,12 @@ final class WatchedAttempt {
     }
   }
 
-  /** Puts something right again when the executor has returned. */
-  void afterwards(Runnable repair) {
-    run.afterwards(repair);
+  /** Registers a cleanup action to run when the executor returns. */
+  void afterwards(Runnable cleanup) {
+    run.afterwards(cleanup);
   }
 
-  /** Ends the process of this attempt: its code has no effect any more. */
+  /** Marks the attempt as crashed, which blocks further effects. */
   Crash die() {
     note("died");
     dead = true;
@@ -141,22 +141,22 @@ final class WatchedAttempt {
     return committed;
   }
 
-  /** The application's step, which may be given a transaction of our own making. */
-  interface Step<T> {
+  /** The application's callback, which may receive an instrumented transaction. */
+  interface Callback<T> {
     T run(DSLContext tx) throws Exception;
   }
 
-  /** Runs the application's step, in its transaction. */
-  <T> T step(DSLContext tx, Step<T> step, Predicate<T> isYes) {
-    enter(Phase.IN_STEP);
+  /** Runs the application's callback in the handoff transaction. */
+  <T> T callback(DSLContext tx, Callback<T> callback, Predicate<T> isAllowed) {
+    enter(Phase.IN_CALLBACK);
     transaction = tx;
     try {
-      reach(Point.STEP);
-      T answer = step.run(transaction);
-      note(isYes.test(answer) ? "step said yes" : "step said no");
-      saidNo |= !isYes.test(answer);
-      reach(Point.STEP_ANSWERED);
-      return answer;
+      reach(Point.CALLBACK);
+      T response = callback.run(transaction);
+      note(isAllowed.test(response) ? "callback allowed" : "callback denied");
+      denied |= !isAllowed.test(response);
+      reach(Point.CALLBACK_RETURNED);
+      return response;
     } catch (Exception e) {
       throw Sneaky.thrown(e);
     } finally {
@@ -165,12 +165,12 @@ final class WatchedAttempt {
     }
   }
 
-  /** Gives the step another way to the same transaction. */
+  /** Replaces the callback's context with an instrumented one for the same transaction. */
   void transaction(DSLContext other) {
     transaction = other;
   }
 
-  /** The handoff was committed and proven: the provider may be called. */
+  /** Records a confirmed commit, after which the provider may be called. */
   void committed() {
     note("handoff committed");
     enter(Phase.COMMITTED);
@@ -187,14 +187,14 @@ final class WatchedAttempt {
     enter(Phase.REFUSED);
   }
 
-  boolean hasSaidNo() {
-    return saidNo;
+  boolean wasDenied() {
+    return denied;
   }
 
-  /** Returns the open transaction of the step. */
+  /** Returns the callback's open transaction. */
   DSLContext transaction() {
     if (transaction == null) {
-      throw new IllegalStateException("There is no step");
+      throw new IllegalStateException("No callback is running");
     }
     return transaction;
   }

@@ -12,7 +12,7 @@ import dev.handofffence.WorkReconciler;
 import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
-/** Runs the application's executor and sees what it does. */
+/** Wraps an executor to record its behavior. */
 class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
 
   private final WorkExecutor<P, R> application;
@@ -53,20 +53,20 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
   }
 
   @Override
-  @SuppressWarnings("unchecked") // one object has one contract
+  @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
   public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
     if (application instanceof WorkCompletionHandler<?, ?> listener) {
       ((WorkCompletionHandler<P, R>) listener).onCompletion(tx, work);
     }
   }
 
-  /** The library asks only executors that can answer. */
+  /** Preserves the reconciler interface, which the worker detects by type. */
   private static final class Reconciling<P, R> extends WatchedExecutor<P, R>
       implements WorkReconciler<P, R> {
 
     private final WorkReconciler<P, R> reconciler;
 
-    @SuppressWarnings("unchecked") // one object has one contract
+    @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
     Reconciling(WorkExecutor<P, R> application, Supplier<Run> runs) {
       super(application, runs);
       this.reconciler = (WorkReconciler<P, R>) application;

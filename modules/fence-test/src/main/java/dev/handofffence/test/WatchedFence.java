@@ -12,7 +12,7 @@ import org.jooq.Configuration;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** The library's fence in transactions of the application, observed. */
+/** Records direct calls to the fence. */
 record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements HandoffFence {
 
   private interface Decision<X extends Exception> {
@@ -28,10 +28,10 @@ record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements Hando
                 transaction,
                 (HandoffCallback<X>)
                     (same, given) ->
-                        attempt.step(
+                        attempt.callback(
                             same.dsl(),
                             tx -> callback.authorizeAndRecord(tx.configuration(), given),
-                            said -> said),
+                            message -> message),
                 token));
   }
 
@@ -45,10 +45,10 @@ record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements Hando
                 transaction,
                 (ConnectionHandoffCallback<X>)
                     (same, given) ->
-                        attempt.step(
+                        attempt.callback(
                             DSL.using(same, SQLDialect.POSTGRES),
                             tx -> callback.authorizeAndRecord(same, given),
-                            said -> said),
+                            message -> message),
                 token));
   }
 

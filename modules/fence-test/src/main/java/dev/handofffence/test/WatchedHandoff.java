@@ -5,7 +5,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.test.WatchedAttempt.Phase;
 import java.util.function.Function;
 
-/** A handoff of the library, observed. */
+/** Records the progress of a handoff. */
 record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
     implements Handoff<T, R> {
 

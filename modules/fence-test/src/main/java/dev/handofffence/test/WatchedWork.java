@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
-/** The context that the application's executor gets: the library's own, observed. */
+/** Wraps the executor's context to record handoffs and inject faults. */
 final class WatchedWork<P, R> implements WorkContext<P, R> {
 
   private final WorkContext<P, R> work;
@@ -24,15 +24,17 @@ final class WatchedWork<P, R> implements WorkContext<P, R> {
   }
 
   @Override
-  public Handoff<Void, R> handOff(Callback step) {
+  public Handoff<Void, R> handOff(Callback callback) {
     return new WatchedHandoff<>(
-        work.handOff(tx -> watched.step(tx, step::authorizeAndRecord, said -> said)), watched);
+        work.handOff(tx -> watched.callback(tx, callback::authorizeAndRecord, message -> message)),
+        watched);
   }
 
   @Override
-  public <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> step) {
+  public <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback) {
     return new WatchedHandoff<>(
-        work.handOffWith(tx -> watched.step(tx, step::apply, Optional::isPresent)), watched);
+        work.handOffWith(tx -> watched.callback(tx, callback::apply, Optional::isPresent)),
+        watched);
   }
 
   @Override

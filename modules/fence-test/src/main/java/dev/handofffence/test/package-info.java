@@ -1,4 +1,7 @@
-/** For tests of executors. */
+/**
+ * JUnit support for testing executors on PostgreSQL. Start with {@link
+ * dev.handofffence.test.FenceTest}.
+ */
 @NullMarked
 package dev.handofffence.test;
 

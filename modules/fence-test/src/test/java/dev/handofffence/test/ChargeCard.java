@@ -12,7 +12,7 @@ import dev.handofffence.WorkExit;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
-/** An application's executor, with a ledger and an order that is told. */
+/** An example executor with a ledger and a completion callback. */
 final class ChargeCard
     implements WorkExecutor<ChargeCard.Charge, String>,
         WorkCompletionHandler<ChargeCard.Charge, String> {
@@ -33,7 +33,7 @@ final class ChargeCard
   interface PaymentProvider {
     String charge(UUID key, Charge charge);
 
-    /** The provider says no: nothing was charged. */
+    /** The provider declined the card and charged nothing. */
     final class Declined extends RuntimeException {
       private static final long serialVersionUID = 1L;
     }

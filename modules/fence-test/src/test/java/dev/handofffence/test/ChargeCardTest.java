@@ -25,21 +25,21 @@ class ChargeCardTest {
   }
 
   @Test
-  void card_isChargedOnceWhateverHappens(TestWorker worker) {
+  void card_isChargedOnceInEveryFailureMode(TestWorker worker) {
     worker.verifyFailureModes(ChargeCard.CONTRACT.request("order-1", charge), bank);
   }
 
   @Test
-  void customerWithoutAuthorisation_isNotCharged(TestWorker worker) {
-    Charge ofAnother = new Charge(UUID.randomUUID(), 4712, 1999);
-    Work<Charge, String> work = worker.run(ChargeCard.CONTRACT.request("order-1", ofAnother));
+  void unauthorizedCustomer_isNotCharged(TestWorker worker) {
+    Charge unauthorized = new Charge(UUID.randomUUID(), 4712, 1999);
+    Work<Charge, String> work = worker.run(ChargeCard.CONTRACT.request("order-1", unauthorized));
     assertThat(work.state()).isEqualTo(WorkState.FAILED);
     assertThat(work.code()).contains("not_authorized");
     assertThat(bank.effects()).isEmpty();
   }
 
   @Test
-  void order_isToldWhenTheAnswerWasLost(TestWorker worker, WorkQueue queue, DSLContext db) {
+  void order_isUpdatedAfterALostResponse(TestWorker worker, WorkQueue queue, DSLContext db) {
     UUID order = new Orders(db, queue).create(4711, 1999);
     bank.dropResponse();
     worker.runDue();
@@ -50,7 +50,7 @@ class ChargeCardTest {
   }
 
   @Test
-  void orderAndPayment_areAcceptedTogether(TestWorker worker, WorkQueue queue, DSLContext db) {
+  void orderAndPayment_shareATransaction(TestWorker worker, WorkQueue queue, DSLContext db) {
     db.transaction(
         tx -> {
           UUID order = new Orders(tx.dsl(), queue).create(4711, 1999);

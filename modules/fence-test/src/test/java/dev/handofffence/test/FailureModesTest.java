@@ -30,7 +30,7 @@ import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Test;
 
-/** Executors that do right, and one for each mistake. */
+/** Verifies correct executors and one faulty executor per detectable mistake. */
 @FenceTest
 final class FailureModesTest {
 
@@ -67,7 +67,7 @@ final class FailureModesTest {
     worker.verifyFailureModes(executor.contract().request("order-1", "a card"), bank);
   }
 
-  private void assertRight(Execution execution) {
+  private void assertSafe(Execution execution) {
     assertThatCode(() -> check(new Executor(CONTRACT, execution))).doesNotThrowAnyException();
   }
 
@@ -84,11 +84,11 @@ final class FailureModesTest {
 
   @Test
   void plainExecutor_passes() {
-    assertRight(work -> work.handOff(tx -> true).thenSend(bank::call));
+    assertSafe(work -> work.handOff(tx -> true).thenSend(bank::call));
   }
 
   @Test
-  void executorThatOnlyAPersonCanHelp_passes() {
+  void manualResolutionExecutor_passes() {
     assertThatCode(
             () ->
                 check(
@@ -111,7 +111,7 @@ final class FailureModesTest {
 
   @Test
   void executorWithItsOwnTransactions_passes() {
-    assertRight(
+    assertSafe(
         work ->
             handedOff(work) && !work.cancellation().isCancelled()
                 ? succeeded(bank.call(work.providerKey()))
@@ -120,21 +120,21 @@ final class FailureModesTest {
 
   private boolean handedOff(WorkContext<String, String> work) {
     try {
-      OperationResult<HandoffResult> answer =
+      OperationResult<HandoffResult> response =
           db.transactionResult(
               tx -> work.fence().execute(tx, (same, token) -> true, work.cancellation()));
-      if (!answer.isSuccess()) {
+      if (!response.isSuccess()) {
         return false;
       }
-      work.fence().requireCommitted(answer.orElseThrow());
+      work.fence().requireCommitted(response.orElseThrow());
       return true;
     } catch (CancellationException | DataAccessException | HandoffNotCommittedException e) {
       return false;
     }
   }
 
-  /** An executor whose provider can be asked about an effect. */
-  private record Reconciled(Execution execution, Function<UUID, Evidence<String>> answer)
+  /** An executor with a reconciler. */
+  private record Reconciled(Execution execution, Function<UUID, Evidence<String>> response)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
 
     @Override
@@ -149,7 +149,7 @@ final class FailureModesTest {
 
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken token) {
-      return answer.apply(work.providerKey());
+      return response.apply(work.providerKey());
     }
   }
 
@@ -169,14 +169,14 @@ final class FailureModesTest {
             work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
     assertThatThrownBy(() -> check(executor))
         .hasMessageContaining(Mistake.REPEATED_EFFECT.seen())
-        .hasMessageContaining("the provider's answer was lost");
+        .hasMessageContaining("the provider's response was lost");
   }
 
   @Test
-  void sendInsideTheStep_isFound() {
+  void sendInsideTheCallback_isFound() {
     assertMistake(
-        Mistake.SENT_IN_STEP,
-        "nothing went wrong",
+        Mistake.SENT_IN_CALLBACK,
+        "no fault was injected",
         work ->
             work.handOff(tx -> !bank.call(work.providerKey()).isEmpty()).thenSend(key -> "ch_1"));
   }
@@ -185,10 +185,10 @@ final class FailureModesTest {
   void sendBeforeTheHandoff_isFound() {
     assertMistake(
         Mistake.SENT_BEFORE_HANDOFF,
-        "nothing went wrong",
+        "no fault was injected",
         work -> {
-          String answer = bank.call(work.providerKey());
-          return work.handOff(tx -> true).thenSend(key -> answer);
+          String response = bank.call(work.providerKey());
+          return work.handOff(tx -> true).thenSend(key -> response);
         });
   }
 
@@ -196,7 +196,7 @@ final class FailureModesTest {
   void sendWithoutHandoff_isFound() {
     assertMistake(
         Mistake.SENT_WITHOUT_HANDOFF,
-        "nothing went wrong",
+        "no fault was injected",
         work -> succeeded(bank.call(work.providerKey())));
   }
 
@@ -204,7 +204,7 @@ final class FailureModesTest {
   void retryBeforeEffectAfterSend_isFound() {
     assertMistake(
         Mistake.DENIED_EFFECT,
-        "the provider's answer was lost (IllegalStateException)",
+        "the provider's response was lost (IllegalStateException)",
         work ->
             work.handOff(tx -> true)
                 .ifThrown(IllegalStateException.class, e -> retryBeforeEffect("again"))
@@ -212,7 +212,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void timeoutTakenForFailure_isFoundAsThePageSays() {
+  void timeoutTreatedAsFailure_isReportedAsDocumented() {
     Executor executor =
         new Executor(
             CONTRACT,
@@ -226,14 +226,14 @@ final class FailureModesTest {
   }
 
   @Test
-  void timeoutOfTheClientTakenForFailure_isFound() {
+  void clientTimeoutTreatedAsFailure_isFound() {
     final class BankTimeout extends RuntimeException {
       private static final long serialVersionUID = 1L;
     }
     bank.mayThrow(BankTimeout::new);
     assertMistake(
         Mistake.DENIED_EFFECT,
-        "the provider's answer was lost (BankTimeout)",
+        "the provider's response was lost (BankTimeout)",
         work ->
             work.handOff(tx -> true)
                 .ifThrown(BankTimeout.class, e -> failedWithoutEffect("timeout"))
@@ -244,7 +244,7 @@ final class FailureModesTest {
   void randomKey_isFound() {
     assertMistake(
         Mistake.OTHER_KEY,
-        "nothing went wrong",
+        "no fault was injected",
         work -> work.handOff(tx -> true).thenSend(key -> bank.call(UUID.randomUUID())));
   }
 
@@ -260,15 +260,15 @@ final class FailureModesTest {
                       try {
                         return bank.call(key);
                       } catch (RuntimeException e) {
-                        return "no answer";
+                        return "no response";
                       }
                     }));
   }
 
   @Test
-  void ledgerRowTakenForNo_isFound() {
+  void ledgerRowTreatedAsDenial_isFound() {
     assertMistake(
-        Mistake.LEDGER_AS_NO,
+        Mistake.RETRY_DENIED,
         "another worker took over between commit and send",
         work ->
             work.handOff(
@@ -285,7 +285,7 @@ final class FailureModesTest {
   void secondSend_isFound() {
     assertMistake(
         Mistake.SENT_TWICE,
-        "nothing went wrong",
+        "no fault was injected",
         work -> work.handOff(tx -> true).thenSend(key -> bank.call(key) + bank.call(key)));
   }
 
@@ -293,7 +293,7 @@ final class FailureModesTest {
   void ignoredToken_isFound() {
     assertMistake(
         Mistake.IGNORED_TOKEN,
-        "the token fired between commit and send",
+        "the token was canceled between commit and send",
         work ->
             handedOff(work)
                 ? succeeded(bank.call(work.providerKey()))
@@ -305,7 +305,7 @@ final class FailureModesTest {
     UUID[] field = new UUID[1];
     assertMistake(
         Mistake.KEPT_STATE,
-        "another Work ran between commit and send",
+        "another job ran between commit and send",
         work ->
             work.handOff(
                     tx -> {
@@ -316,7 +316,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void providerThatDropsNoRepetition_isFound() {
+  void providerWithoutDeduplication_isFound() {
     FakeProvider<String> unkeyed = FakeProvider.unkeyed(() -> "ch_1");
     worker.register(
         new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(unkeyed::call)));

@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 
 final class FakeProviderTest {
 
-  private final AtomicInteger answers = new AtomicInteger();
+  private final AtomicInteger responses = new AtomicInteger();
   private final UUID key = UUID.randomUUID();
 
   @Test
-  void repeatedKey_getsTheFirstAnswerAgain() {
-    FakeProvider<Integer> provider = FakeProvider.returning(answers::incrementAndGet);
+  void repeatedKey_returnsTheOriginalResponse() {
+    FakeProvider<Integer> provider = FakeProvider.returning(responses::incrementAndGet);
     assertThat(provider.call(key)).isEqualTo(1);
     assertThat(provider.call(key)).isEqualTo(1);
     assertThat(provider.call(UUID.randomUUID())).isEqualTo(2);
@@ -24,14 +24,14 @@ final class FakeProviderTest {
 
   @Test
   void unkeyedProvider_hasAnEffectForEachCall() {
-    FakeProvider<Integer> provider = FakeProvider.unkeyed(answers::incrementAndGet);
+    FakeProvider<Integer> provider = FakeProvider.unkeyed(responses::incrementAndGet);
     assertThat(provider.call(key) + provider.call(key)).isEqualTo(3);
     assertThat(provider.effects()).containsExactly(key, key);
   }
 
   @Test
-  void plannedFailures_happenInTheirOrder() {
-    FakeProvider<Integer> provider = FakeProvider.returning(answers::incrementAndGet);
+  void scheduledFailures_applyInOrder() {
+    FakeProvider<Integer> provider = FakeProvider.returning(responses::incrementAndGet);
     provider.failBefore(new UnsupportedOperationException());
     provider.dropResponse();
     assertThatThrownBy(() -> provider.call(key)).isInstanceOf(UnsupportedOperationException.class);
@@ -42,7 +42,7 @@ final class FakeProviderTest {
   }
 
   @Test
-  void providerWithoutAnswer_answersNull() {
+  void voidProvider_returnsNull() {
     FakeProvider<Void> provider = FakeProvider.returning(() -> null);
     assertThat(provider.call(key)).isNull();
     assertThat(provider.effects()).containsExactly(key);

@@ -5,7 +5,7 @@ import dev.handofffence.test.ChargeCard.Charge;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
-/** The application's orders, each accepted together with its payment. */
+/** Creates an order and enqueues its payment in one transaction. */
 record Orders(DSLContext db, WorkQueue queue) {
 
   UUID create(int customer, long cents) {

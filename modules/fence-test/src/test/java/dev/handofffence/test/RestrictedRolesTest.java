@@ -19,7 +19,7 @@ final class RestrictedRolesTest {
   private final Charge charge = new Charge(UUID.randomUUID(), 4711, 1999);
 
   @Test
-  void application_runsItsWorkAndOwnsNothingOfTheLibrary(TestWorker worker, DSLContext db) {
+  void runtimeRole_runsJobsWithoutOwningTheSchema(TestWorker worker, DSLContext db) {
     worker.register(new ChargeCard((key, charge) -> bank.call(key)));
     assertThat(worker.run(ChargeCard.CONTRACT.request("order-1", charge)).state())
         .isEqualTo(WorkState.SUCCEEDED);
@@ -28,7 +28,7 @@ final class RestrictedRolesTest {
   }
 
   @Test
-  void acceptedWork_isSeenInItsOpenTransaction(TestWorker worker, WorkQueue queue, DSLContext db) {
+  void enqueuedJob_isVisibleBeforeCommit(TestWorker worker, WorkQueue queue, DSLContext db) {
     queue.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
     db.transaction(
         tx -> {

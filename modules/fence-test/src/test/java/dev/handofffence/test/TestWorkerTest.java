@@ -66,7 +66,7 @@ final class TestWorkerTest {
   }
 
   @Test
-  void attemptsOfAPlan_happenAtTheirTimes() {
+  void scheduledRetries_runOnTime() {
     failBefore(2);
     RetryPolicy plan =
         RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
@@ -79,7 +79,7 @@ final class TestWorkerTest {
   }
 
   @Test
-  void allAttemptsOfAnHour_happenInOneStep() {
+  void advance_runsAllRetriesInTheInterval() {
     failBefore(100);
     worker.run(CONTRACT.request("mail-1", "hello"));
     worker.advance(Duration.ofHours(1));
@@ -88,7 +88,7 @@ final class TestWorkerTest {
   }
 
   @Test
-  void workWithDelay_waitsForItsTime() {
+  void delayedJob_waitsUntilDue() {
     worker.run(CONTRACT.request("mail-1", "hello").delay(Duration.ofDays(3)));
     worker.advance(Duration.ofDays(2));
     assertThat(state()).isEqualTo(WorkState.READY);
@@ -106,14 +106,14 @@ final class TestWorkerTest {
   }
 
   @Test
-  void workWithoutExecutor_staysDue() {
+  void jobWithoutExecutor_staysDue() {
     WorkContract<String, String> other =
         WorkContract.of("other", String.class, String.class, PROVIDER_KEYED);
     assertThat(worker.run(other.request("other-1", "hello")).state()).isEqualTo(WorkState.READY);
   }
 
   @Test
-  void acceptedWork_isSeenInItsOpenTransaction(DSLContext db) {
+  void enqueuedJob_isVisibleBeforeCommit(DSLContext db) {
     queue.scope("tenant-1").enqueueAndCommit(CONTRACT.request("mail-1", "hello"));
     assertThatThrownBy(
             () ->

@@ -10,14 +10,14 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Compares the page on testing with the tests of this module. */
+/** Checks that the snippets in docs/testing.md come from this module's tests. */
 final class TestingPageTest {
 
   static final Path PAGE = Path.of("../../docs/testing.md");
 
   private static final Path SOURCES = Path.of("src/test/java/dev/handofffence/test");
 
-  /** The rest of the line says which file the block is from. */
+  /** Matches a Java block and the name of its source file. */
   private static final Pattern BLOCK =
       Pattern.compile("^```java (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 

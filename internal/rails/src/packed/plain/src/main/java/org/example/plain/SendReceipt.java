@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 
-/** Sends a receipt to a recipient who has not objected by then. */
+/** Sends a receipt unless the recipient has opted out. */
 public final class SendReceipt implements WorkExecutor<String, Void> {
 
   /** The payload is the recipient. */

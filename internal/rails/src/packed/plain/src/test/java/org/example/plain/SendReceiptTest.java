@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The whole flow through the public surface, without jOOQ in the code. */
+/** Enqueues and runs jobs without importing jOOQ. */
 class SendReceiptTest {
 
   private final PostgresServer server = PostgresServer.shared();

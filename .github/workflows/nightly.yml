@@ -1,0 +1,47 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  rail:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        rail: [packed, getting-started, reproducible, jooq, pgjdbc, strict, pgbouncer]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+        with:
+          java: ${{ matrix.rail == 'jooq' && 21 || 17 }}
+      - if: matrix.rail == 'pgbouncer'
+        run: sudo apt-get update && sudo apt-get install -y pgbouncer
+      - run: mvn -B -q -pl internal/rails -Drail=${{ matrix.rail }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: evidence-${{ matrix.rail }}
+          path: |
+            target/evidence
+            target/rails/*/*.log
+
+  long-tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: ["-Pscale test", "-Psoak -pl fence-core -am"]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+        with:
+          java: 17
+      - run: mvn -B -ntp ${{ matrix.arguments }}

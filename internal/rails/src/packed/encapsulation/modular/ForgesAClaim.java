@@ -1,0 +1,8 @@
+package org.example.encapsulation;
+
+import dev.handofffence.internal.dispatch.Claim;
+
+/** Must not compile: claims are internal. */
+final class ForgesAClaim {
+  Claim mine;
+}

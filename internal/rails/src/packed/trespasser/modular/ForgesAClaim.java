@@ -1,8 +1,0 @@
-package org.example.trespasser;
-
-import dev.handofffence.internal.dispatch.Claim;
-
-/** A claim of its own making. */
-final class ForgesAClaim {
-  Claim mine;
-}
