@@ -17,9 +17,11 @@ import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A dedicated PostgreSQL instance for replication, failover and backup tests. It listens on loopback with trust authentication. Not thread-safe.
+ * A dedicated PostgreSQL instance for replication, failover and backup tests. It listens on
+ * loopback with trust authentication. Not thread-safe.
  *
- * <p>The embedded binaries have no client tools, so this class uses the installation in {@code FENCE_PG_BIN} or on the {@code PATH}. Tag tests that use it {@code slow}.
+ * <p>The embedded binaries have no client tools, so this class uses the installation in {@code
+ * FENCE_PG_BIN} or on the {@code PATH}. Tag tests that use it {@code slow}.
  */
 public final class PostgresCluster implements AutoCloseable {
 
@@ -44,7 +46,13 @@ public final class PostgresCluster implements AutoCloseable {
   /** Initializes and starts a primary with the given postgresql.conf settings. */
   public static PostgresCluster startPrimary(Map<String, String> settings) {
     var primary = new PostgresCluster();
-    primary.run("initdb", "--username=postgres", "--auth=trust", "--locale=C", "--encoding=UTF8", "--no-sync");
+    primary.run(
+        "initdb",
+        "--username=postgres",
+        "--auth=trust",
+        "--locale=C",
+        "--encoding=UTF8",
+        "--no-sync");
     primary.configure(Map.of("listen_addresses", HOST, "unix_socket_directories", ""));
     primary.configure(settings);
     primary.start();
@@ -52,11 +60,17 @@ public final class PostgresCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a streaming standby from a base backup of this server. It inherits this server's settings. Set {@code cluster_name} to refer to it in {@code synchronous_standby_names}.
+   * Starts a streaming standby from a base backup of this server. It inherits this server's
+   * settings. Set {@code cluster_name} to refer to it in {@code synchronous_standby_names}.
    */
   public PostgresCluster startStandby(Map<String, String> settings) {
     var standby = new PostgresCluster();
-    run("pg_basebackup", "--pgdata=" + standby.dataDirectory(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync");
+    run(
+        "pg_basebackup",
+        "--pgdata=" + standby.dataDirectory(),
+        "--write-recovery-conf",
+        "--checkpoint=fast",
+        "--no-sync");
     standby.configure(settings);
     standby.start();
     return standby;
@@ -126,7 +140,13 @@ public final class PostgresCluster implements AutoCloseable {
         process.getOutputStream().close();
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
           String log = Files.exists(serverLog()) ? Files.readString(serverLog()) : "";
-          throw new IllegalStateException(tool + ' ' + List.of(arguments) + " failed or timed out:\n" + Files.readString(output) + log);
+          throw new IllegalStateException(
+              tool
+                  + ' '
+                  + List.of(arguments)
+                  + " failed or timed out:\n"
+                  + Files.readString(output)
+                  + log);
         }
       } finally {
         process.destroy();
@@ -154,7 +174,8 @@ public final class PostgresCluster implements AutoCloseable {
     }
     command.add(binaries.resolve(tool).toString());
     command.addAll(List.of(arguments));
-    var builder = new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
+    var builder =
+        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
     Map<String, String> environment = builder.environment();
     environment.keySet().removeIf(name -> name.startsWith("PG"));
     environment.put("PGDATA", dataDirectory().toString());
@@ -177,12 +198,23 @@ public final class PostgresCluster implements AutoCloseable {
   }
 
   private static Path findBinaries() {
-    String variable = System.getenv().getOrDefault("FENCE_PG_BIN", "").isBlank() ? "PATH" : "FENCE_PG_BIN";
+    String variable =
+        System.getenv().getOrDefault("FENCE_PG_BIN", "").isBlank() ? "PATH" : "FENCE_PG_BIN";
     String path = System.getenv().getOrDefault(variable, "");
     return Stream.of(path.split(File.pathSeparator, -1))
         .map(entry -> Path.of(entry).toAbsolutePath())
-        .filter(bin -> Files.isExecutable(bin.resolve("initdb")) && Files.isExecutable(bin.resolve("pg_basebackup")))
+        .filter(
+            bin ->
+                Files.isExecutable(bin.resolve("initdb"))
+                    && Files.isExecutable(bin.resolve("pg_basebackup")))
         .findFirst()
-        .orElseThrow(() -> new IllegalStateException("initdb and pg_basebackup were not found in " + variable + '=' + path + ". Install PostgreSQL and set FENCE_PG_BIN to its bin directory."));
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "initdb and pg_basebackup were not found in "
+                        + variable
+                        + '='
+                        + path
+                        + ". Install PostgreSQL and set FENCE_PG_BIN to its bin directory."));
   }
 }

@@ -13,8 +13,11 @@ class PostgresClusterTest {
 
   @Test
   void synchronousStandby_keepsCommitsAfterFailover() throws SQLException {
-    try (var primary = PostgresCluster.startPrimary(Map.of("synchronous_standby_names", "replica"));
-        var standby = primary.startStandby(Map.of("cluster_name", "replica", "synchronous_standby_names", ""))) {
+    try (var primary =
+            PostgresCluster.startPrimary(Map.of("synchronous_standby_names", "replica"));
+        var standby =
+            primary.startStandby(
+                Map.of("cluster_name", "replica", "synchronous_standby_names", ""))) {
       sql(primary, "CREATE TABLE t AS SELECT 1 AS n");
       assertThatThrownBy(() -> sql(standby, "CREATE TABLE u ()")).hasMessageContaining("read-only");
 

@@ -20,7 +20,7 @@ final class StoreTimeSql {
        union all select start_deadline_at, revision from durable.dispatch where state = 'ready'
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
-       union all select due_at, tries from durable.completion_event) as event
+       union all select due_at, attempts from durable.completion_event) as event
       """;
 
   private StoreTimeSql() {}
