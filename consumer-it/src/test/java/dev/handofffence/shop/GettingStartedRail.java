@@ -87,7 +87,7 @@ class GettingStartedRail {
       throws Exception {
     while (!condition.call()) {
       assertThat(process.waitFor(1, TimeUnit.SECONDS))
-          .as(() -> "has ended: " + contents(output))
+          .as(() -> "the shop exited: " + contents(output))
           .isFalse();
     }
   }

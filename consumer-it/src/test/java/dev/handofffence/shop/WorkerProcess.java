@@ -95,8 +95,8 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   private void await(String line) throws IOException {
-    for (String output = output.readLine(); !line.equals(output); output = output.readLine()) {
-      if (output == null) {
+    for (String actual = output.readLine(); !line.equals(actual); actual = output.readLine()) {
+      if (actual == null) {
         throw new IllegalStateException("The worker exited before " + line);
       }
     }

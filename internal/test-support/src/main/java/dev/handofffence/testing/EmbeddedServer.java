@@ -40,6 +40,7 @@ final class EmbeddedServer implements Server {
           EmbeddedPostgres.builder()
               .setLocaleConfig("locale", "C")
               .setServerConfig("fsync", durability)
+              .setServerConfig("full_page_writes", durability)
               .setServerConfig("synchronous_commit", durability)
               .setServerConfig("max_connections", Integer.toString(PostgresServer.MAX_CONNECTIONS))
               .setServerConfig("timezone", PostgresServer.TIME_ZONE)
