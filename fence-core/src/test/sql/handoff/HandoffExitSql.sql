@@ -72,40 +72,11 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.LOOK[0]: HandoffExitSql.BACK_TO_CHECK
--- HandoffExitSql.LOOK[1]: HandoffExitSql.READ_SESSION
+-- HandoffExitSql.READ_ACCESS_MODE
+select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
 
--- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[1]
-select
-  ((
-    select count(*)
-    from durable.work
-    where (
-      durable.work.scope_key = :scope_key
-      and durable.work.work_id = cast(:work_id as uuid)
-    )
-  ) > 0) as work,
-  ((
-    select count(*)
-    from durable.dispatch
-    where (
-      durable.dispatch.scope_key = :scope_key
-      and durable.dispatch.work_id = cast(:work_id as uuid)
-    )
-  ) > 0) as dispatch,
-  ((
-    select count(*)
-    from durable.permit
-    where (
-      durable.permit.scope_key = :scope_key
-      and durable.permit.work_id = cast(:work_id as uuid)
-      and durable.permit.lease_generation = :lease_generation
-    )
-  ) > 0) as permit;
-
--- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[2]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.LOOK_FOR_ROWS_AND_WITHDRAW[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.READ_SCHEMA_MISSING
+select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
 
 -- HandoffExitSql.READ_SESSION
 select
@@ -133,13 +104,12 @@ select
     pg_catalog.current_setting('idle_in_transaction_session_timeout')
   )) as unbounded;
 
--- HandoffExitSql.READ_STORE_AND_WITHDRAW[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.READ_STORE_AND_WITHDRAW[1]: StoreSql.READ
--- HandoffExitSql.READ_STORE_AND_WITHDRAW[2]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.READ_STORE_AND_WITHDRAW[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.READ_STORE_AND_ROLLBACK[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.READ_STORE_AND_ROLLBACK[1]: StoreSql.READ
+-- HandoffExitSql.READ_STORE_AND_ROLLBACK[2]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.READ_STORE_AND_ROLLBACK[3]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.REFUSE[1]
+-- HandoffExitSql.READ_TIME_REFUSAL
 select case
   when (
     durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
@@ -153,6 +123,41 @@ where (
   and durable.dispatch.work_id = cast(:work_id as uuid)
 );
 
+-- HandoffExitSql.READ_VISIBILITY
+select
+  ((
+    select count(*)
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+  ) > 0) as work,
+  ((
+    select count(*)
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = cast(:work_id as uuid)
+    )
+  ) > 0) as dispatch,
+  ((
+    select count(*)
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = cast(:work_id as uuid)
+      and durable.permit.lease_generation = :lease_generation
+    )
+  ) > 0) as permit;
+
+-- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[1]: HandoffExitSql.READ_VISIBILITY
+-- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[2]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[3]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.REFUSE[1]: HandoffExitSql.READ_TIME_REFUSAL
 -- HandoffExitSql.REFUSE[2]: HandoffExitSql.RESTORE
 -- HandoffExitSql.REFUSE[3]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.REFUSE[4]: HandoffExitSql.RELEASE_OPERATION
@@ -184,30 +189,19 @@ select
   pg_catalog.set_config('durable.scopes', :prior_scopes, true),
   pg_catalog.set_config('durable.handoff', :prior_marker, true);
 
--- HandoffExitSql.SET_CHECK
-SAVEPOINT durable_check;
+-- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[1]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_CHECK_SCHEMA[2]: HandoffExitSql.READ_SCHEMA_MISSING
 
--- HandoffExitSql.UNDO[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.UNDO[1]: HandoffExitSql.RESTORE
--- HandoffExitSql.UNDO[2]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.UNDO[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[1]: HandoffExitSql.READ_ACCESS_MODE
+-- HandoffExitSql.ROLLBACK_AND_READ_ACCESS_MODE[2]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.WITHDRAW[0]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.WITHDRAW[1]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.ROLLBACK_CALL[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_CALL[1]: HandoffExitSql.RELEASE_OPERATION
 
--- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[0]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[1]: HandoffExitSql.RELEASE_OPERATION
--- HandoffExitSql.WITHDRAW_AND_LOOK_FOR_SCHEMA[2]
-select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
-
--- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[0]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[1]
-select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
-
--- HandoffExitSql.WITHDRAW_AND_READ_ACCESS[2]: HandoffExitSql.RELEASE_OPERATION
-
--- HandoffExitSql.WITHDRAW_CALLBACK[0]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.WITHDRAW_CALLBACK[1]
+-- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[0]: HandoffExitSql.BACK_TO_OPERATION
+-- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[1]
 select (1 / case
   when (
     coalesce(
@@ -225,4 +219,15 @@ select (1 / case
   else 0
 end);
 
--- HandoffExitSql.WITHDRAW_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[0]: HandoffExitSql.BACK_TO_CHECK
+-- HandoffExitSql.ROLLBACK_CHECK_AND_READ_SESSION[1]: HandoffExitSql.READ_SESSION
+
+-- HandoffExitSql.SET_CHECK
+SAVEPOINT durable_check;
+
+-- HandoffExitSql.UNDO[0]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.UNDO[1]: HandoffExitSql.RESTORE
+-- HandoffExitSql.UNDO[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.UNDO[3]: HandoffExitSql.RELEASE_OPERATION

@@ -1,7 +1,15 @@
--- TransactionOutcomeSql.ASK[0]
+-- TransactionOutcomeSql.IDENTIFY[0]: StoreSql.READ
+-- TransactionOutcomeSql.IDENTIFY[1]: TransactionOutcomeSql.READ_RECOVERY
+
+-- TransactionOutcomeSql.QUERY[0]
 select pg_catalog.set_config('durable.scopes', :scopes, true);
 
--- TransactionOutcomeSql.ASK[1]
+-- TransactionOutcomeSql.QUERY[1]: TransactionOutcomeSql.READ_STATUS
+
+-- TransactionOutcomeSql.READ_RECOVERY
+select pg_catalog.pg_is_in_recovery() as in_recovery;
+
+-- TransactionOutcomeSql.READ_STATUS
 select
   pg_catalog.pg_xact_status(:transaction_id::text::xid8) as status,
   pg_catalog.pg_xact_status(:handoff_id::text::xid8) as handoff_status,
@@ -20,7 +28,3 @@ select
     ),
     -1
   ) as last_locker;
-
--- TransactionOutcomeSql.IDENTIFY[0]: StoreSql.READ
--- TransactionOutcomeSql.IDENTIFY[1]
-select pg_catalog.pg_is_in_recovery() as in_recovery;

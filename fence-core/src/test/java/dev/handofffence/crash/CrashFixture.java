@@ -9,13 +9,12 @@ import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
 import dev.handofffence.fixture.ProviderLine;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.queue.Request;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.testing.history.Observations;
@@ -33,58 +32,58 @@ import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** A database with one Work of each provider safety, for workers to take and not to finish. */
+/** A database, a provider and up to one job per provider safety, for tests that crash workers. */
 final class CrashFixture implements AutoCloseable {
 
   final Store store = new Store();
   final Provider provider;
-  final Observations book = new Observations();
-  private final Worker.Builder rescuer;
-  private final Map<ProviderSafety, Request> requests = new EnumMap<>(ProviderSafety.class);
+  final Observations observations = new Observations();
+  private final Worker.Builder healthyWorker;
+  private final Map<ProviderSafety, WorkRequest<String, String>> requests =
+      new EnumMap<>(ProviderSafety.class);
   private final List<HeldWorker> held = new ArrayList<>();
-  private final Map<ProviderSafety, UUID> works = new EnumMap<>(ProviderSafety.class);
+  private final Map<ProviderSafety, UUID> jobs = new EnumMap<>(ProviderSafety.class);
 
   CrashFixture() {
     Ledger.create(store.database);
-    this.provider = Provider.start(book, store.database);
-    this.rescuer = worker(Stops.NONE);
+    this.provider = Provider.start(observations, store.database);
+    this.healthyWorker = worker(Breakpoints.NONE);
   }
 
-  /** Accepts a Work of each provider safety. */
+  /** Enqueues one job per provider safety. */
   CrashFixture enqueueAll() {
     for (ProviderSafety safety : ProviderSafety.values()) {
-      accept(safety);
+      enqueue(safety);
     }
     return this;
   }
 
-  void accept(ProviderSafety safety) {
-    requests.put(safety, Store.request(SendNotice.definition(safety), Store.SCOPE));
-    works.put(safety, send(safety));
+  void enqueue(ProviderSafety safety) {
+    requests.put(safety, Store.request(BreakpointExecutor.definition(safety)));
+    jobs.put(safety, send(safety));
   }
 
-  /** Sends the command of a Work once more. */
+  /** Enqueues the same request again. */
   void repeat(ProviderSafety safety) {
     send(safety);
   }
 
   private UUID send(ProviderSafety safety) {
-    Request request = Objects.requireNonNull(requests.get(safety));
-    UUID work = store.enqueue(request);
-    book.enqueued(
-        request.work().contract().name() + "/" + request.work().key(), work, Duration.ZERO, null);
+    var request = Objects.requireNonNull(requests.get(safety));
+    UUID work = store.queue().scope(Store.SCOPE).enqueueAndCommit(request).workId();
+    observations.enqueued(
+        request.contract().name() + "/" + request.key(), work, Duration.ZERO, null);
     return work;
   }
 
-  /** Returns a worker with the contracts of all safeties. */
+  /** Returns a worker with one contract per provider safety. */
   static Worker.Builder worker(
       DataSource worker,
       DataSource dispatcher,
-      StoreIdentity store,
+      UUID epoch,
       ProviderLine provider,
-      Stops stops) {
-    WorkQueue queue =
-        WorkQueue.builder(worker).storeId(store.storeId()).epoch(store.epoch()).build();
+      Breakpoints breakpoints) {
+    WorkQueue queue = WorkQueue.builder(worker).epoch(epoch).build();
     return Worker.builder(queue)
         .dispatcher(dispatcher)
         .concurrency(8)
@@ -92,35 +91,36 @@ final class CrashFixture implements AutoCloseable {
             Arrays.stream(ProviderSafety.values())
                 .map(
                     safety ->
-                        new SendNotice(SendNotice.definition(safety), worker, provider, stops))
-                .toArray(SendNotice[]::new));
+                        new BreakpointExecutor(
+                            BreakpointExecutor.definition(safety), worker, provider, breakpoints))
+                .toArray(BreakpointExecutor[]::new));
   }
 
   /** Returns another worker, in this process. */
-  Worker.Builder worker(Stops stops) {
+  Worker.Builder worker(Breakpoints breakpoints) {
     return worker(
         store.database.runtime(),
         store.database.dispatcher(),
-        store.identity(),
+        UUID.fromString(store.database.queryValue("SELECT active_epoch FROM durable.store")),
         new ProviderLine(provider.port()),
-        stops);
+        breakpoints);
   }
 
-  /** Returns another worker of this process, whose attempt waits at a stop. */
-  HeldWorker hold(Stop stop) throws InterruptedException {
-    HeldWorker worker = HeldWorker.at(stop, this);
+  /** Starts an in-process worker and waits until its attempt reaches the breakpoint. */
+  HeldWorker hold(Breakpoint breakpoint) throws InterruptedException {
+    HeldWorker worker = HeldWorker.at(breakpoint, this);
     held.add(worker);
     return worker;
   }
 
-  /** Ends all leases, as if their time had passed. */
+  /** Expires all leases. */
   void expireLeases() {
     store.database.execute(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() - interval '1 second'"
             + " WHERE lease_owner IS NOT NULL");
   }
 
-  /** Ends all leases, settles them, and returns when what follows is due. */
+  /** Expires and recovers all leases, then waits until the retries are due. */
   void loseLeases() {
     expireLeases();
     settleLeases();
@@ -130,7 +130,7 @@ final class CrashFixture implements AutoCloseable {
             + " WHERE state = 'leased' OR state = 'ready' AND due_at > clock_timestamp()");
   }
 
-  /** Runs a pass of a worker that has other contracts, and so settles leases and takes nothing. */
+  /** Runs a worker for an unrelated contract, which recovers leases but claims nothing. */
   void settleLeases() {
     store
         .worker(Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
@@ -141,12 +141,12 @@ final class CrashFixture implements AutoCloseable {
     assertDone(store.operator().cancel(only(safety), TICKET));
   }
 
-  /** Runs one pass of another worker. */
-  RunResult rescue() {
-    return rescuer.runOnce(100, Duration.ofMinutes(5));
+  /** Runs a healthy worker once. */
+  RunResult recover() {
+    return healthyWorker.runOnce(100, Duration.ofMinutes(5));
   }
 
-  /** An operator says that nothing was sent, and wants another attempt. */
+  /** Resolves the job as not applied and retries it. */
   void proveNotApplied(ProviderSafety safety) {
     assertDone(store.operator().resolve(only(safety), Evidence.notApplied(), TICKET));
     if (state(safety).startsWith("suspended")) {
@@ -159,10 +159,10 @@ final class CrashFixture implements AutoCloseable {
   }
 
   UUID work(ProviderSafety safety) {
-    return Objects.requireNonNull(works.get(safety), "an accepted Work");
+    return Objects.requireNonNull(jobs.get(safety), "an accepted job");
   }
 
-  /** State, and the reason of a suspended Work behind a slash. */
+  /** Returns the state, or {@code suspended/reason}. */
   String state(ProviderSafety safety) {
     return store.state(work(safety));
   }
@@ -179,30 +179,30 @@ final class CrashFixture implements AutoCloseable {
 
   /** How many handoffs the application committed. */
   int handoffs(ProviderSafety safety) {
-    return Integer.parseInt(ask(safety, "SELECT count(*) FROM app.handoff"));
+    return Integer.parseInt(query(safety, "SELECT count(*) FROM app.handoff"));
   }
 
-  /** Number of the attempt and generation of the lease of each claim. */
+  /** Returns {@code attempt/generation} for each claim. */
   String claims(ProviderSafety safety) {
-    return ask(
+    return query(
         safety,
         "SELECT string_agg(attempt || '/' || lease_generation, ' ' ORDER BY lease_generation)"
             + " FROM durable.permit");
   }
 
-  private String ask(ProviderSafety safety, String select) {
+  private String query(ProviderSafety safety, String select) {
     return store.database.queryValue(select + " WHERE work_id = '" + work(safety) + "'");
   }
 
   List<Violation> violations() {
     try {
-      return HistoryChecker.check(store.database.superuser(), book);
+      return HistoryChecker.check(store.database.superuser(), observations);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
   }
 
-  /** Lets all workers end, and fails when the history breaks a rule of the protocol. */
+  /** Stops all workers and fails if the history violates the protocol. */
   @Override
   public void close() {
     try (store;

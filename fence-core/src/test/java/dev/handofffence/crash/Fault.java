@@ -4,27 +4,24 @@ import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
-import dev.handofffence.crash.ChangedProduct.Change;
+import dev.handofffence.crash.MutationCompiler.Mutation;
 import dev.handofffence.testing.history.Rule;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Mistakes that the product could have, each with a course of events in which it does harm and the
- * rule that the harm breaks.
- */
+/** Deliberate bugs, each with a scenario that triggers it and the rule that it violates. */
 enum Fault {
-  EXECUTOR_BEGINS_THOUGH_THE_COMMIT_OF_ITS_PERMIT_FAILED(Rule.NO_PERMIT_NO_EFFECT) {
+  EXECUTOR_STARTS_WITHOUT_COMMITTED_PERMIT(Rule.NO_PERMIT_NO_EFFECT) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(IDEMPOTENT);
-      scene.worker(Stops.NONE).runOnce(1, Duration.ofMinutes(5));
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(IDEMPOTENT);
+      fixture.worker(Breakpoints.NONE).runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "worker/Claimer",
               "c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition)",
               """
@@ -38,38 +35,38 @@ enum Fault {
     }
   },
 
-  END_DOES_NOT_NAME_ITS_CLAIM(Rule.NO_EFFECT_MEANS_NONE) {
+  OUTCOME_IGNORES_THE_CLAIM(Rule.NO_EFFECT_MEANS_NONE) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(PROVIDER_KEYED);
-      HeldWorker late = scene.hold(Stop.BEGUN);
-      scene.loseLeases();
-      HeldWorker current = scene.hold(Stop.SENT);
-      late.goOn();
-      current.goOn();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      HeldWorker late = fixture.hold(Breakpoint.STARTED);
+      fixture.loseLeases();
+      HeldWorker current = fixture.hold(Breakpoint.SENT);
+      late.resume();
+      current.resume();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change("dispatch/SettleSql", "LeaseBatch.isOwned(ROW)", "IS_LEASED"),
-          new Change("dispatch/LeaseBatch", ".and(row.LEASE_GENERATION.eq(generation))", ""));
+          new Mutation("dispatch/SettleSql", "LeaseBatch.isOwned(ROW)", "IS_LEASED"),
+          new Mutation("dispatch/LeaseBatch", ".and(row.LEASE_GENERATION.eq(generation))", ""));
     }
   },
 
-  UNKNOWN_OUTCOME_IS_REPEATED_WHERE_IT_MUST_NOT(Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED) {
+  UNSAFE_AMBIGUOUS_EFFECT_IS_REPEATED(Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(RECONCILE_BEFORE_RETRY);
-      scene.hold(Stop.SENT);
-      scene.loseLeases();
-      scene.rescue();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(RECONCILE_BEFORE_RETRY);
+      fixture.hold(Breakpoint.SENT);
+      fixture.loseLeases();
+      fixture.recover();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "dispatch/TransitionRules",
               "ambiguous.and(reconciled.or(manual))",
               "manual.and(reconciled)"));
@@ -78,158 +75,149 @@ enum Fault {
 
   HANDOFF_LOCKS_NOTHING(Rule.HANDOFF_HOLDS_ITS_CLAIM) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(PROVIDER_KEYED);
-      HeldWorker open = scene.hold(Stop.DECIDED);
-      scene.expireLeases();
-      scene.settleLeases();
-      open.goOn();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      HeldWorker open = fixture.hold(Breakpoint.DECIDED);
+      fixture.expireLeases();
+      fixture.settleLeases();
+      open.resume();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
-              "handoff/HandoffRowsSql",
-              ".forNoKeyUpdate() .asTable(WORK_ROW)",
-              ".asTable(WORK_ROW)"),
-          new Change(
-              "handoff/HandoffRowsSql",
-              ".forKeyShare() .asTable(DISPATCH_ROW)",
-              ".asTable(DISPATCH_ROW)"),
-          new Change(
-              "handoff/HandoffRowsSql",
-              ".forNoKeyUpdate() .asTable(PERMIT_ROW)",
-              ".asTable(PERMIT_ROW)"));
+          new Mutation(
+              "handoff/HandoffRowsSql", ".forNoKeyUpdate() .asTable(\"w\")", ".asTable(\"w\")"),
+          new Mutation(
+              "handoff/HandoffRowsSql", ".forKeyShare() .asTable(\"d\")", ".asTable(\"d\")"),
+          new Mutation(
+              "handoff/HandoffRowsSql", ".forNoKeyUpdate() .asTable(\"p\")", ".asTable(\"p\")"));
     }
   },
 
-  LOST_LEASE_IS_NEVER_SETTLED(Rule.EVERY_WORK_ENDS) {
+  LOST_LEASE_IS_NEVER_SETTLED(Rule.EVERY_JOB_FINISHES) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(IDEMPOTENT);
-      scene.hold(Stop.BEGUN);
-      scene.expireLeases();
-      scene.rescue();
-      scene.book.atRest();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(IDEMPOTENT);
+      fixture.hold(Breakpoint.STARTED);
+      fixture.expireLeases();
+      fixture.recover();
+      fixture.observations.atRest();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "worker/Claimer", "if (!overdue.isEmpty()) {", "if (overdue.size() > 10_000) {"));
     }
   },
 
-  DOUBT_DOES_NOT_STOP_A_CANCELLATION(Rule.NO_FAILURE_IN_DOUBT) {
+  AMBIGUOUS_JOB_IS_CANCELED(Rule.AMBIGUOUS_JOB_NEVER_FAILS) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(PROVIDER_KEYED);
-      scene.hold(Stop.SENT);
-      scene.cancel(PROVIDER_KEYED);
-      scene.loseLeases();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      fixture.hold(Breakpoint.SENT);
+      fixture.cancel(PROVIDER_KEYED);
+      fixture.loseLeases();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "dispatch/TransitionRules",
               ".when(ambiguous, suspend(",
               ".when(ambiguous.andNot(canceled), suspend("));
     }
   },
 
-  TAKE_IGNORES_THE_EPOCH(Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS) {
+  CLAIM_IGNORES_THE_EPOCH(Rule.OLD_EPOCH_NEVER_COMMITS) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(IDEMPOTENT);
-      var outdated = scene.worker(Stops.NONE);
-      scene.store.rotateEpoch();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(IDEMPOTENT);
+      var outdated = fixture.worker(Breakpoints.NONE);
+      fixture.store.rotateEpoch();
       outdated.runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
-              "store/StoreCheck",
-              "when(!expected.epoch().equals(store.activeEpoch()), Problem.EPOCH_MISMATCH)",
-              "Optional.empty()"),
-          new Change("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
-          new Change("dispatch/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
-          new Change("dispatch/ClaimSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
+          new Mutation(
+              "store/StoreCheck", "!expected.epoch().equals(store.getActiveEpoch())", "false"),
+          new Mutation("store/StoreSql", ".and(STORE.ACTIVE_EPOCH.eq(EPOCH))", ""),
+          new Mutation("dispatch/PollSql", ".and(row.EPOCH_NO.eq(StoreSql.epochNo()))", ""),
+          new Mutation("dispatch/ClaimSql", ".and(r.EPOCH_NO.eq(StoreSql.epochNo()))", ""));
     }
   },
 
   LATE_SUCCESS_IS_RECORDED_AGAIN(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(PROVIDER_KEYED);
-      HeldWorker late = scene.hold(Stop.SENT);
-      scene.loseLeases();
-      scene.rescue();
-      late.goOn();
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      fixture.loseLeases();
+      fixture.recover();
+      late.resume();
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "dispatch/LateSql",
               ".set(PERMIT.STATE, inline(PermitState.no_effect))",
               ".set(PERMIT.STATE, inline(PermitState.applied))"),
-          new Change(
+          new Mutation(
               "dispatch/LateSql",
               ".and(REPORTED_STATE.eq(inline(PermitState.no_effect.getLiteral())))",
               ".and(REPORTED_STATE.eq(inline(PermitState.applied.getLiteral())))"));
     }
   },
 
-  REPEATED_COMMAND_IS_QUEUED_AGAIN(Rule.DISPATCH_ROW_HAS_A_WORK) {
+  DUPLICATE_IS_ENQUEUED_AGAIN(Rule.DISPATCH_ROW_HAS_A_JOB) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(IDEMPOTENT);
-      scene.repeat(IDEMPOTENT);
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(IDEMPOTENT);
+      fixture.repeat(IDEMPOTENT);
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "queue/EnqueueSql",
               "({0} in (select work_id from kept)) is true",
               "({0} is not null) is true"));
     }
   },
 
-  CLAIM_IS_HANDED_BACK_THOUGH_IT_RAN(Rule.NO_EFFECT_MEANS_NONE) {
+  CLAIM_IS_RELEASED_AFTER_RUNNING(Rule.NO_EFFECT_MEANS_NONE) {
     @Override
-    void play(CrashFixture scene) throws Exception {
-      scene.accept(IDEMPOTENT);
-      scene.worker(Stops.NONE).runOnce(1, Duration.ofMinutes(5));
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(IDEMPOTENT);
+      fixture.worker(Breakpoints.NONE).runOnce(1, Duration.ofMinutes(5));
     }
 
     @Override
-    List<Change> changes() {
+    List<Mutation> mutations() {
       return List.of(
-          new Change(
+          new Mutation(
               "worker/Invoker",
               "applyExit(attempt, contract.definition(), exit, call.invocation.wasPrepared());",
               "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\", null);"));
     }
   };
 
-  /** The rule that is broken. */
   final Rule rule;
 
   Fault(Rule rule) {
     this.rule = rule;
   }
 
-  /** What happens. Without the fault it breaks no rule. */
-  abstract void play(CrashFixture scene) throws Exception;
+  /** Runs the scenario. It violates no rule unless the fault is planted. */
+  abstract void runScenario(CrashFixture fixture) throws Exception;
 
-  abstract List<Change> changes();
+  abstract List<Mutation> mutations();
 }

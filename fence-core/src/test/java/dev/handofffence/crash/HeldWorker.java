@@ -8,47 +8,47 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Another worker in this process, which runs one pass and waits at a stop. */
-final class HeldWorker implements Stops {
+/** An in-process worker that runs one job and blocks at a breakpoint. */
+final class HeldWorker implements Breakpoints {
 
-  private final Stop stop;
+  private final Breakpoint breakpoint;
   private final CountDownLatch arrived = new CountDownLatch(1);
-  private final CountDownLatch mayGoOn = new CountDownLatch(1);
-  private final Background<RunResult> pass;
+  private final CountDownLatch resumed = new CountDownLatch(1);
+  private final Background<RunResult> run;
 
-  private HeldWorker(CrashFixture scene, Stop stop) {
-    this.stop = stop;
-    this.pass = Background.start(() -> scene.worker(this).runOnce(1, Duration.ofMinutes(5)));
+  private HeldWorker(CrashFixture fixture, Breakpoint breakpoint) {
+    this.breakpoint = breakpoint;
+    this.run = Background.start(() -> fixture.worker(this).runOnce(1, Duration.ofMinutes(5)));
   }
 
-  /** Takes one Work and returns when its attempt is at the stop. */
-  static HeldWorker at(Stop stop, CrashFixture scene) throws InterruptedException {
-    HeldWorker worker = new HeldWorker(scene, stop);
+  /** Starts an in-process worker and waits until its attempt reaches the breakpoint. */
+  static HeldWorker at(Breakpoint breakpoint, CrashFixture fixture) throws InterruptedException {
+    HeldWorker worker = new HeldWorker(fixture, breakpoint);
     if (!worker.arrived.await(300, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("No attempt came to the stop " + stop);
+      throw new IllegalStateException("No attempt came to the stop " + breakpoint);
     }
     return worker;
   }
 
-  /** Lets the attempt go on, and returns what came of the pass. */
-  RunResult goOn() throws Exception {
-    mayGoOn.countDown();
-    return pass.result();
+  /** Resumes the attempt and returns the result of the run. */
+  RunResult resume() throws Exception {
+    resumed.countDown();
+    return run.result();
   }
 
   void end() {
     try {
-      goOn();
+      resume();
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }
   }
 
   @Override
-  public void reach(Stop reached) throws InterruptedException {
-    if (reached == stop) {
+  public void reach(Breakpoint reached) throws InterruptedException {
+    if (reached == breakpoint) {
       arrived.countDown();
-      mayGoOn.await();
+      resumed.await();
     }
   }
 

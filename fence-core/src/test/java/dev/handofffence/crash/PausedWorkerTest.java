@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.worker.RunResult;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -12,25 +13,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A worker that was paused past its lease (SIGSTOP, SIGCONT) is refused by its fences, and its
- * reports change nothing.
+ * A worker that is paused (SIGSTOP) past its lease is refused by the fence, and its late outcomes
+ * are only added to the history.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it cannot stop a process from outside")
+@Tag("slow")
 class PausedWorkerTest {
 
-  private final CrashFixture scene = new CrashFixture();
+  private final CrashFixture fixture = new CrashFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
-  /** No worker takes a Work over while its handoff is open, so the claim is still current then. */
+  /** An open handoff blocks lease recovery, so the claim stays current. */
   @Test
-  void workerPausedInItsHandoff_keepsItsWorksAndEndsThem() {
-    scene.enqueueAll();
-    try (WorkerProcess worker = paused(Stop.DECIDED, 4, 1, 100)) {
-      RunResult tried = scene.rescue();
+  void workerPausedInItsHandoff_keepsItsJobsAndFinishesThem() {
+    fixture.enqueueAll();
+    try (WorkerProcess worker = paused(Breakpoint.DECIDED, 4, 1, 100)) {
+      RunResult tried = fixture.recover();
       assertThat(tried.claimed()).isZero();
       assertThat(tried.suspended()).isZero();
       worker.resume();
@@ -38,22 +40,22 @@ class PausedWorkerTest {
       assertThat(worker.next()).contains("quarantined=0", "succeeded=4");
     }
     for (ProviderSafety safety : ProviderSafety.values()) {
-      assertThat(scene.state(safety)).isEqualTo("succeeded");
-      assertThat(scene.permits(safety)).isEqualTo("applied");
-      assertThat(scene.effects(safety)).isEqualTo(1);
+      assertThat(fixture.state(safety)).isEqualTo("succeeded");
+      assertThat(fixture.permits(safety)).isEqualTo("applied");
+      assertThat(fixture.effects(safety)).isEqualTo(1);
     }
   }
 
   /**
-   * A worker that does not ask its token before it sends: the provider's key is what makes that
-   * safe, and where it is not, the Work was not tried again.
+   * The executor ignores its token. Either the provider key deduplicates the send, or the job was
+   * not retried.
    */
   @Test
-  void workerPausedBehindItsHandoff_sendsUnderTheSameKeyAndEndsNothing() {
-    scene.enqueueAll();
-    try (WorkerProcess worker = paused(Stop.HANDED_OFF, 4, 1, 100)) {
-      scene.rescue();
-      assertThat(scene.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
+  void workerPausedAfterItsHandoff_sendsUnderTheSameKeyAndFinishesNothing() {
+    fixture.enqueueAll();
+    try (WorkerProcess worker = paused(Breakpoint.HANDED_OFF, 4, 1, 100)) {
+      fixture.recover();
+      assertThat(fixture.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
       worker.resume();
 
       assertThat(worker.next()).contains("quarantined=4", "succeeded=0");
@@ -69,11 +71,11 @@ class PausedWorkerTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"TAKEN", "BEGUN"})
-  void workerPausedBeforeItsHandoff_isRefusedByItsFences(Stop stop) {
-    scene.enqueueAll();
-    try (WorkerProcess worker = paused(stop, 4, 1, 100)) {
-      scene.rescue();
+  @EnumSource(names = {"CLAIMED", "STARTED"})
+  void workerPausedBeforeItsHandoff_isRefusedByItsFences(Breakpoint breakpoint) {
+    fixture.enqueueAll();
+    try (WorkerProcess worker = paused(breakpoint, 4, 1, 100)) {
+      fixture.recover();
       worker.resume();
 
       assertThat(worker.next(4))
@@ -92,10 +94,10 @@ class PausedWorkerTest {
   }
 
   @Test
-  void workerPausedAfterItsEffect_doesNotEndItsWorks() {
-    scene.enqueueAll();
-    try (WorkerProcess worker = paused(Stop.SENT, 4, 1, 100)) {
-      scene.rescue();
+  void workerPausedAfterItsEffect_doesNotFinishItsJobs() {
+    fixture.enqueueAll();
+    try (WorkerProcess worker = paused(Breakpoint.SENT, 4, 1, 100)) {
+      fixture.recover();
       worker.resume();
 
       assertThat(worker.next()).contains("quarantined=4", "succeeded=0");
@@ -112,59 +114,56 @@ class PausedWorkerTest {
 
   @Test
   void workerPausedBeforeItsHandoff_isRefusedWhileAnotherRunsItsWork() throws Exception {
-    scene.accept(ProviderSafety.PROVIDER_KEYED);
-    try (WorkerProcess worker = paused(Stop.BEGUN, 1, 1, 100)) {
-      scene.loseLeases();
-      HeldWorker rival = scene.hold(Stop.BEGUN);
+    fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
+    try (WorkerProcess worker = paused(Breakpoint.STARTED, 1, 1, 100)) {
+      fixture.loseLeases();
+      HeldWorker competitor = fixture.hold(Breakpoint.STARTED);
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR104 PROVIDER_KEYED");
       assertThat(worker.next()).contains("quarantined=1");
-      assertThat(rival.goOn().succeeded()).isEqualTo(1);
+      assertThat(competitor.resume().succeeded()).isEqualTo(1);
     }
-    assertThat(scene.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
-    assertThat(scene.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
+    assertThat(fixture.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
+    assertThat(fixture.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
   }
 
   @Test
-  void workerPausedPastALeaseThatNobodyTook_isRefusedAndGoesOnWithANewOne() {
-    scene.accept(ProviderSafety.PROVIDER_KEYED);
-    // A pass of more than one item would itself take the Work anew, before or after the refusal.
-    try (WorkerProcess worker = paused(Stop.BEGUN, 1, 2, 1)) {
+  void workerPausedPastAnUnrecoveredLease_isRefusedAndContinuesWithANewOne() {
+    fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
+    // With a larger limit, the same run could claim the job again.
+    try (WorkerProcess worker = paused(Breakpoint.STARTED, 1, 2, 1)) {
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR105 PROVIDER_KEYED");
-      assertThat(worker.next()).contains("retried=1", "quarantined=0"); // no worker has taken over
-      assertThat(worker.next()).isEqualTo("at BEGUN");
+      assertThat(worker.next()).contains("retried=1", "quarantined=0");
+      assertThat(worker.next()).isEqualTo("at STARTED");
       assertThat(worker.next()).contains("succeeded=1");
     }
-    assertThat(scene.claims(ProviderSafety.PROVIDER_KEYED)).isEqualTo("1/1 2/2");
-    assertThat(scene.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
-    assertThat(scene.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
+    assertThat(fixture.claims(ProviderSafety.PROVIDER_KEYED)).isEqualTo("1/1 2/2");
+    assertThat(fixture.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
+    assertThat(fixture.effects(ProviderSafety.PROVIDER_KEYED)).isEqualTo(1);
   }
 
-  /**
-   * Returns a worker that was paused with this number of attempts at the stop, and whose leases are
-   * over.
-   */
-  private WorkerProcess paused(Stop stop, int attempts, int passes, int items) {
-    WorkerProcess worker = WorkerProcess.start(scene, stop, passes, items);
-    assertThat(worker.next(attempts)).containsOnly("at " + stop);
+  /** Pauses a worker with the given number of attempts at the breakpoint and expires its leases. */
+  private WorkerProcess paused(Breakpoint breakpoint, int attempts, int runs, int maxJobs) {
+    WorkerProcess worker = WorkerProcess.start(fixture, breakpoint, runs, maxJobs);
+    assertThat(worker.next(attempts)).containsOnly("at " + breakpoint);
     worker.pause();
-    scene.expireLeases();
+    fixture.expireLeases();
     return worker;
   }
 
   /**
-   * Checks a Work whose claim was lost, and whose worker reported late.
+   * Checks a job whose outcome arrived after its claim was lost.
    *
-   * @param late what the report left on the permit of that claim
+   * @param late the expected permit state of the lost claim
    */
   private void assertEnded(ProviderSafety safety, String state, int effects, String late) {
-    assertThat(scene.state(safety)).isEqualTo(state);
-    assertThat(scene.effects(safety)).isEqualTo(effects);
-    assertThat(scene.store.history(scene.work(safety))).contains(" late_outcome");
-    assertThat(scene.permits(safety))
+    assertThat(fixture.state(safety)).isEqualTo(state);
+    assertThat(fixture.effects(safety)).isEqualTo(effects);
+    assertThat(fixture.store.history(fixture.work(safety))).contains(" late_outcome");
+    assertThat(fixture.permits(safety))
         .isEqualTo(state.equals("succeeded") ? late + " applied" : late);
   }
 }

@@ -5,7 +5,6 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderLine;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.UUID;
@@ -14,48 +13,43 @@ import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * The process that is killed or paused: runs passes of the pump and blocks where it was told to.
- *
- * <p>Tells where it is on its standard output, and is told to go on by a line on its standard
- * input.
+ * The worker process that is killed or paused. It prints its progress, blocks at a breakpoint and
+ * resumes when it reads a line from standard input.
  */
-final class WorkerMain implements Stops {
+final class WorkerMain implements Breakpoints {
 
-  private final Stop stop;
-  private final CountDownLatch goOn = new CountDownLatch(1);
+  private final Breakpoint breakpoint;
+  private final CountDownLatch resume = new CountDownLatch(1);
 
-  private WorkerMain(Stop stop) {
-    this.stop = stop;
+  private WorkerMain(Breakpoint breakpoint) {
+    this.breakpoint = breakpoint;
   }
 
-  /**
-   * Arguments: URL, store id, epoch, port of the provider, stop, number of passes, items of each.
-   */
+  /** Arguments: URL, epoch, provider port, breakpoint, number of runs, jobs per run. */
   public static void main(String[] arguments) throws InterruptedException {
-    WorkerMain stops = new WorkerMain(Stop.valueOf(arguments[4]));
-    ChildJvm.endWithParent(stops.goOn::countDown);
-    StoreIdentity store =
-        StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
+    WorkerMain breakpoints = new WorkerMain(Breakpoint.valueOf(arguments[3]));
+    ChildJvm.endWithParent(breakpoints.resume::countDown);
+    UUID epoch = UUID.fromString(arguments[1]);
     Worker.Builder worker =
         CrashFixture.worker(
             connections(arguments[0], DurableDatabase.RUNTIME),
             connections(arguments[0], DurableDatabase.DISPATCHER),
-            store,
-            new ProviderLine(Integer.parseInt(arguments[3])),
-            stops);
-    int maxJobs = Integer.parseInt(arguments[6]);
-    for (int pass = 0; pass < Integer.parseInt(arguments[5]); pass++) {
+            epoch,
+            new ProviderLine(Integer.parseInt(arguments[2])),
+            breakpoints);
+    int maxJobs = Integer.parseInt(arguments[5]);
+    for (int run = 0; run < Integer.parseInt(arguments[4]); run++) {
       ChildJvm.print("ended " + worker.runOnce(maxJobs, Duration.ofMinutes(5)));
     }
-    ChildJvm.print("at " + Stop.ENDED);
+    ChildJvm.print("at " + Breakpoint.FINISHED);
     new CountDownLatch(1).await();
   }
 
   @Override
-  public void reach(Stop reached) throws InterruptedException {
-    if (reached == stop) {
+  public void reach(Breakpoint reached) throws InterruptedException {
+    if (reached == breakpoint) {
       ChildJvm.print("at " + reached);
-      goOn.await();
+      resume.await();
     }
   }
 

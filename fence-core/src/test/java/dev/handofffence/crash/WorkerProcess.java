@@ -5,7 +5,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
 import java.util.List;
 
-/** A worker in a JVM of its own, seen from the test that kills or pauses it. */
+/** Controls a worker in a child JVM. */
 final class WorkerProcess implements AutoCloseable {
 
   static final String APPLICATION = "fence-it-worker";
@@ -18,43 +18,42 @@ final class WorkerProcess implements AutoCloseable {
     this.child = child;
   }
 
-  /** Starts a worker that blocks at a stop, and ends after the given passes of the given size. */
-  static WorkerProcess start(CrashFixture scene, Stop stop, int passes, int items) {
+  /** Starts a worker that performs the given runs and blocks at the breakpoint. */
+  static WorkerProcess start(CrashFixture fixture, Breakpoint breakpoint, int runs, int maxJobs) {
     return new WorkerProcess(
-        scene.store.database,
+        fixture.store.database,
         ChildJvm.start(
             WorkerMain.class,
-            scene.store.database.jdbcUrl(),
-            scene.store.identity().storeId().toString(),
-            scene.store.identity().epoch().toString(),
-            Integer.toString(scene.provider.port()),
-            stop.name(),
-            Integer.toString(passes),
-            Integer.toString(items)));
+            fixture.store.database.jdbcUrl(),
+            fixture.store.database.queryValue("SELECT active_epoch FROM durable.store"),
+            Integer.toString(fixture.provider.port()),
+            breakpoint.name(),
+            Integer.toString(runs),
+            Integer.toString(maxJobs)));
   }
 
-  /** Returns the next thing that the worker says, when it has said it. */
+  /** Waits for the next line of output. */
   String next() {
     return child.next();
   }
 
-  /** Returns the next things that the worker says, in the order of the alphabet. */
+  /** Waits for the next lines of output and returns them sorted. */
   List<String> next(int count) {
     return child.next(count);
   }
 
-  /** Stops all threads of the worker where they are. */
+  /** Suspends the process. */
   void pause() {
     child.pause();
   }
 
-  /** Lets everything go on, also the attempts that are, or will be, at the stop. */
+  /** Resumes the process and disables the breakpoint. */
   void resume() {
-    child.send("go on");
+    child.send("resume");
     child.resume();
   }
 
-  /** Kills the worker; on return the server has noticed, and holds no lock of it. */
+  /** Kills the process and waits until the server has released its locks. */
   void kill() {
     child.kill();
     Waits.until(

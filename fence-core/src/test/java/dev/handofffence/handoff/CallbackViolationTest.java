@@ -27,9 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A callback that breaks the rules of protocol section 10 is found out, and nothing is prepared.
- */
+/** A callback that violates protocol section 8 is detected and prepares nothing. */
 class CallbackViolationTest extends HandoffFixture {
 
   @ParameterizedTest
@@ -45,11 +43,11 @@ class CallbackViolationTest extends HandoffFixture {
         "SET TRANSACTION READ ONLY                  | access mode",
         "ROLLBACK TO SAVEPOINT durable_cb           | savepoint",
       })
-  void callbackThatChangesTheSession_isAViolationAndEverythingIsPutBack(String sql, String named)
+  void callbackThatChangesTheSession_isAViolationAndEverythingIsRestored(String sql, String named)
       throws Exception {
     String searchPath = caller.queryValue("SHOW search_path");
 
-    assertThatThrownBy(() -> hand((tx, token) -> record(tx, "violation") && run(tx, sql)))
+    assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "violation") && run(tx, sql)))
         .isInstanceOf(HandoffViolationException.class)
         .hasMessageContaining(named);
     assertAllLocked();
@@ -62,10 +60,9 @@ class CallbackViolationTest extends HandoffFixture {
     assertThat(caller.queryValue("SHOW search_path")).isEqualTo(searchPath);
   }
 
-  /** Whether the other role may read what the fence reads, or not. */
   @ParameterizedTest
   @CsvSource({"SET LOCAL ROLE, true", "SET LOCAL ROLE, false", "SET ROLE, true", "SET ROLE, false"})
-  void callbackThatChangesTheRole_isAViolationAndTheRoleIsPutBack(String sql, boolean mayRead)
+  void callbackThatChangesTheRole_isAViolationAndTheRoleIsRestored(String sql, boolean mayRead)
       throws Exception {
     try (TestRole other = TestRole.create(database, "")) {
       database.execute("GRANT %s TO %s".formatted(other.name(), DurableDatabase.RUNTIME));
@@ -75,7 +72,8 @@ class CallbackViolationTest extends HandoffFixture {
                 .formatted(other.name()));
       }
       assertThatThrownBy(
-              () -> hand((tx, token) -> record(tx, "role") && run(tx, sql + " " + other.name())))
+              () ->
+                  callFence((tx, token) -> record(tx, "role") && run(tx, sql + " " + other.name())))
           .isInstanceOf(HandoffViolationException.class)
           .hasMessageContaining("role");
       assertThat(caller.queryValue("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
@@ -103,33 +101,33 @@ class CallbackViolationTest extends HandoffFixture {
   void callbackThatEndsASavepointOrTheTransaction_isNeverSuccess(String sql) throws Exception {
     caller.execute("SAVEPOINT callers");
 
-    assertThatThrownBy(() -> hand((tx, token) -> run(tx, sql)))
+    assertThatThrownBy(() -> callFence((tx, token) -> run(tx, sql)))
         .isInstanceOf(HandoffCleanupException.class)
         .hasMessageContaining("Roll back");
   }
 
   @Test
-  void callbackThatCommitsAndForgesWhatTheFenceLeft_isNeverSuccess() throws Exception {
+  void callbackThatCommitsAndForgesTheFenceState_isNeverSuccess() throws Exception {
     String forgery =
         "COMMIT; BEGIN; SAVEPOINT durable_op; SAVEPOINT durable_cb;"
             + " SET LOCAL durable.handoff = 'callback'; SET LOCAL durable.scopes = '"
             + work.scopes()
             + "'";
 
-    assertThatThrownBy(() -> hand((tx, token) -> run(tx, forgery)))
+    assertThatThrownBy(() -> callFence((tx, token) -> run(tx, forgery)))
         .isInstanceOf(HandoffCleanupException.class)
         .hasMessageContaining("ended the transaction");
   }
 
   @Test
-  void callbackThatForgesWhatTheFenceLeftWithoutItsLocks_isNeverSuccess() throws Exception {
+  void callbackThatForgesTheFenceStateWithoutItsLocks_isNeverSuccess() throws Exception {
     String forgery =
         "ROLLBACK TO SAVEPOINT durable_op; SAVEPOINT durable_op; SAVEPOINT durable_cb;"
             + " SET LOCAL durable.handoff = 'callback'; SET LOCAL durable.scopes = '"
             + work.scopes()
             + "'";
 
-    assertThatThrownBy(() -> hand((tx, token) -> run(tx, forgery)))
+    assertThatThrownBy(() -> callFence((tx, token) -> run(tx, forgery)))
         .isInstanceOf(HandoffViolationException.class)
         .hasMessageContaining("savepoint");
     assertThat(caller.scopes()).isEmpty();
@@ -137,57 +135,54 @@ class CallbackViolationTest extends HandoffFixture {
 
   @Test
   void callbackThatCommits_isNeverSuccess() throws Exception {
-    assertThatThrownBy(() -> hand((tx, token) -> then(tx::commit)))
+    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::commit)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatRollsBack_isNeverSuccess() throws Exception {
-    assertThatThrownBy(() -> hand((tx, token) -> then(tx::rollback)))
+    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::rollback)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatTurnsAutocommitOn_isNeverSuccess() throws Exception {
-    assertThatThrownBy(() -> hand((tx, token) -> then(() -> tx.setAutoCommit(true))))
+    assertThatThrownBy(() -> callFence((tx, token) -> then(() -> tx.setAutoCommit(true))))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatClosesTheConnection_isNeverSuccess() throws Exception {
-    assertThatThrownBy(() -> hand((tx, token) -> then(tx::close)))
+    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::close)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
-  /**
-   * What it wrote before is out of reach of a rollback: only when all is kept, that is harmless.
-   */
+  /** Writes before the replaced savepoint cannot be rolled back, which matters for a denial. */
   @ParameterizedTest
   @ValueSource(
       strings = {
         "RELEASE SAVEPOINT durable_cb; SAVEPOINT durable_cb",
         "RELEASE SAVEPOINT durable_op; SAVEPOINT durable_op; SAVEPOINT durable_cb"
       })
-  void callbackThatPutsItsOwnSavepointInPlace_isFoundOutWhenItsWritesMustGo(String sql) {
-    assertThatThrownBy(() -> hand((tx, token) -> record(tx, "replaced") && !run(tx, sql)))
+  void callbackThatReplacesASavepoint_isDetectedOnDenial(String sql) {
+    assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "replaced") && !run(tx, sql)))
         .isInstanceOf(HandoffCleanupException.class)
         .hasMessageContaining("Roll back");
   }
 
-  /** Even a caller that commits when it should roll back gets nothing of the call. */
+  /** Nothing is persisted even if the caller wrongly commits. */
   @ParameterizedTest
   @ValueSource(
       strings = {
         "RELEASE SAVEPOINT durable_cb; SAVEPOINT durable_cb",
         "RELEASE SAVEPOINT durable_op; SAVEPOINT durable_op; SAVEPOINT durable_cb"
       })
-  void callbackThatPutsItsOwnSavepointInPlaceAndThrows_leavesNothingToCommit(String sql)
-      throws Exception {
+  void callbackThatReplacesASavepointAndThrows_leavesNothingToCommit(String sql) throws Exception {
     IOException thrown = new IOException("denied");
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, sql);
                       run(tx, sql);
@@ -195,11 +190,11 @@ class CallbackViolationTest extends HandoffFixture {
                     }))
         .isSameAs(thrown)
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);
-    commitAnyhow();
+    commitAborted();
     assertThat(application.isRecorded(sql)).isFalse();
   }
 
-  /** A rollback to the inner savepoint would leave the locks and what was written before it. */
+  /** Rolling back to the shadowing savepoint would keep the locks and earlier writes. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -207,12 +202,12 @@ class CallbackViolationTest extends HandoffFixture {
         "RELEASE SAVEPOINT durable_op; SAVEPOINT durable_op",
         "COMMIT; BEGIN; SAVEPOINT durable_op"
       })
-  void callbackThatHidesTheOperationsSavepoint_isFoundOutWhenTheTokenIsCancelled(String sql) {
+  void callbackThatHidesTheOperationsSavepoint_isDetectedWhenTheTokenIsCanceled(String sql) {
     CancellationSource source = new CancellationSource();
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "hidden " + sql);
                       run(tx, sql);
@@ -229,12 +224,12 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatHidesTheOperationsSavepointAndThrowsCancelled_leavesNothingToCommit()
+  void callbackThatHidesTheOperationsSavepointAndThrowsCanceled_leavesNothingToCommit()
       throws Exception {
     try (CancellationSource source = new CancellationSource()) {
       assertThatThrownBy(
               () ->
-                  hand(
+                  callFence(
                       (tx, token) -> {
                         record(tx, "ghost");
                         run(tx, "SAVEPOINT durable_op");
@@ -244,7 +239,7 @@ class CallbackViolationTest extends HandoffFixture {
                       source.token()))
           .isInstanceOf(HandoffCleanupException.class);
     }
-    commitAnyhow();
+    commitAborted();
     assertThat(application.isRecorded("ghost")).isFalse();
   }
 
@@ -254,9 +249,9 @@ class CallbackViolationTest extends HandoffFixture {
       database.execute("GRANT %s TO %s".formatted(other.name(), DurableDatabase.RUNTIME));
       String sql = "SAVEPOINT durable_cb; SET LOCAL ROLE " + other.name();
       assertThatThrownBy(
-              () -> hand((tx, token) -> record(tx, "role and savepoint") && run(tx, sql)))
+              () -> callFence((tx, token) -> record(tx, "role and savepoint") && run(tx, sql)))
           .isInstanceOf(HandoffCleanupException.class);
-      commitAnyhow();
+      commitAborted();
     }
     assertThat(application.isRecorded("role and savepoint")).isFalse();
   }
@@ -280,14 +275,14 @@ class CallbackViolationTest extends HandoffFixture {
                               },
                               CancellationToken.none())))
           .isInstanceOf(HandoffCleanupException.class)
-          .hasMessageContaining("exchanged the connection");
+          .hasMessageContaining("replaced the connection");
     }
   }
 
-  /** jOOQ takes it for a transaction of its own, and commits it, when it has not begun it. */
+  /** jOOQ commits instead of nesting if it did not begin the outer transaction. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void jooqTransactionInTheCallback_isNamedWhenItHasCommitted(boolean answer) {
+  void jooqTransactionInTheCallback_isReportedWhenItHasCommitted(boolean returnValue) {
     Configuration configuration =
         DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
 
@@ -299,7 +294,7 @@ class CallbackViolationTest extends HandoffFixture {
                             configuration,
                             (c, token) -> {
                               c.dsl().transaction(inner -> inner.dsl().execute("SELECT 1"));
-                              return answer;
+                              return returnValue;
                             },
                             CancellationToken.none())))
         .isInstanceOf(HandoffCleanupException.class)
@@ -307,7 +302,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void jooqTransactionInTheCallback_isNamedBesideWhatTheCallbackThrows() {
+  void jooqTransactionInTheCallback_isReportedBesideWhatTheCallbackThrows() {
     Configuration configuration =
         DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
 
@@ -333,7 +328,7 @@ class CallbackViolationTest extends HandoffFixture {
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       tx.commit();
                       throw thrown;
@@ -346,11 +341,11 @@ class CallbackViolationTest extends HandoffFixture {
     assertThat(thrown.getSuppressed()).singleElement().isInstanceOf(HandoffCleanupException.class);
   }
 
-  /** The server answers the commit of an aborted transaction by rolling it back. */
-  private void commitAnyhow() {
+  /** PostgreSQL rolls back when an aborted transaction is committed. */
+  private void commitAborted() {
     assertAborted();
-    Throwable told = catchThrowable(caller::commit);
-    assertThat(told == null || told instanceof SQLException).isTrue();
+    Throwable failure = catchThrowable(caller::commit);
+    assertThat(failure == null || failure instanceof SQLException).isTrue();
   }
 
   private void assertAborted() {
@@ -367,12 +362,12 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @FunctionalInterface
-  private interface Misdeed {
+  private interface SqlAction {
     void run() throws SQLException;
   }
 
-  private static boolean then(Misdeed misdeed) throws SQLException {
-    misdeed.run();
+  private static boolean then(SqlAction action) throws SQLException {
+    action.run();
     return true;
   }
 }

@@ -43,14 +43,14 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The transactions that applications really have (protocol section 5). */
+/** The fence works in JDBC, jOOQ and Spring transactions (protocol section 6). */
 class CallerConfigurationTest extends HandoffFixture {
 
   @Test
   void jooqTransaction_works() throws Exception {
     try (var connection = database.runtime().getConnection()) {
       DSLContext dsl = DSL.using(connection, SQLDialect.POSTGRES);
-      assertPrepared("jooq", () -> dsl.transactionResult(tx -> hand(tx, "jooq")));
+      assertPrepared("jooq", () -> dsl.transactionResult(tx -> callFence(tx, "jooq")));
     }
   }
 
@@ -63,7 +63,7 @@ class CallerConfigurationTest extends HandoffFixture {
     assertPrepared(
         "provider",
         () -> {
-          HandoffResult result = hand(configuration, "provider");
+          HandoffResult result = callFence(configuration, "provider");
           caller.commit();
           return result;
         });
@@ -73,7 +73,7 @@ class CallerConfigurationTest extends HandoffFixture {
   void pooledConnection_works() throws Exception {
     try (HikariDataSource pool = pool()) {
       DSLContext dsl = DSL.using(pool, SQLDialect.POSTGRES);
-      assertPrepared("pool", () -> dsl.transactionResult(tx -> hand(tx, "pool")));
+      assertPrepared("pool", () -> dsl.transactionResult(tx -> callFence(tx, "pool")));
     }
   }
 
@@ -110,7 +110,7 @@ class CallerConfigurationTest extends HandoffFixture {
               spring.execute(
                   status -> {
                     try {
-                      return hand(dsl.configuration(), "spring");
+                      return callFence(dsl.configuration(), "spring");
                     } catch (Exception e) {
                       throw new IllegalStateException(e);
                     }
@@ -118,7 +118,7 @@ class CallerConfigurationTest extends HandoffFixture {
     }
   }
 
-  /** jOOQ's transactions are Spring's then, and nested ones Spring's savepoints. */
+  /** jOOQ delegates transactions and savepoints to Spring. */
   @Test
   void jooqTransactionsOfSpring_work() throws Exception {
     try (HikariDataSource pool = pool()) {
@@ -132,7 +132,7 @@ class CallerConfigurationTest extends HandoffFixture {
           () ->
               DSL.using(configuration)
                   .transactionResult(
-                      outer -> outer.dsl().transactionResult(tx -> hand(tx, "spring jooq"))));
+                      outer -> outer.dsl().transactionResult(tx -> callFence(tx, "spring jooq"))));
     }
   }
 
@@ -142,12 +142,12 @@ class CallerConfigurationTest extends HandoffFixture {
   void settingThatSwallowsErrors_swallowsNoneOfTheFence(boolean hasListener) throws Exception {
     Settings silent = new Settings().withThrowExceptions(ThrowExceptions.THROW_NONE);
     try (var connection = database.runtime().getConnection();
-        CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, Set.of(Row.WORK));
+        CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, Set.of(Row.WORK));
       DSLContext dsl = DSL.using(connection, SQLDialect.POSTGRES, silent);
       addListenerIf(hasListener, dsl);
       dsl.execute("SET lock_timeout = '5ms'");
-      assertThatThrownBy(() -> dsl.transactionResult(tx -> hand(tx, "silent")))
+      assertThatThrownBy(() -> dsl.transactionResult(tx -> callFence(tx, "silent")))
           .isInstanceOfSatisfying(
               DataAccessException.class, e -> assertThat(e.sqlState()).isEqualTo("55P03"));
     }
@@ -175,21 +175,22 @@ class CallerConfigurationTest extends HandoffFixture {
       addListenerIf(hasListener, dsl);
       assertPrepared(
           "hostile " + hasListener,
-          () -> dsl.transactionResult(tx -> hand(tx, "hostile " + hasListener)));
+          () -> dsl.transactionResult(tx -> callFence(tx, "hostile " + hasListener)));
     }
   }
 
   @Test
   void callersOwnSavepoint_undoesAPreparedHandoff() throws Exception {
     var mine = caller.connection().setSavepoint("mine");
-    assertThat(hand((tx, token) -> record(tx, "undone")).orElseThrow().handoffPrepared()).isTrue();
+    assertThat(callFence((tx, token) -> record(tx, "undone")).orElseThrow().handoffPrepared())
+        .isTrue();
     caller.connection().rollback(mine);
     caller.commit();
 
     assertThat(application.isRecorded("undone")).isFalse();
   }
 
-  /** Lets Spring begin, nest and end what jOOQ calls a transaction, as its manual shows. */
+  /** Delegates jOOQ transactions to Spring's transaction manager. */
   private record SpringTransactions(DataSourceTransactionManager manager)
       implements TransactionProvider {
 
@@ -229,7 +230,7 @@ class CallerConfigurationTest extends HandoffFixture {
     assertNothingLocked();
   }
 
-  private HandoffResult hand(Configuration transaction, String operation) throws Exception {
+  private HandoffResult callFence(Configuration transaction, String operation) throws Exception {
     return work.run(
         fence ->
             fence

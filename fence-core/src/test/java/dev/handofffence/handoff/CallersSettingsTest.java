@@ -12,19 +12,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the application has set for its connection and session stays as it was. */
+/** The fence preserves the caller's connection and session settings. */
 class CallersSettingsTest extends HandoffFixture {
 
   private static final List<String> TIMEOUTS =
       List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
 
-  /** Restoring the transaction has a network timeout of its own. */
+  /** Cleanup temporarily sets its own network timeout. */
   @ParameterizedTest
   @EnumSource
-  void networkTimeout_isTheCallersAgainAfterEveryEnding(Ending ending) throws Exception {
+  void networkTimeout_isRestoredAfterEveryOutcome(CallOutcome outcome) throws Exception {
     caller.connection().setNetworkTimeout(Runnable::run, 60_000);
 
-    ending.reach(database, work, caller.connection(), "network timeout " + ending);
+    outcome.produce(database, work, caller.connection(), "network timeout " + outcome);
 
     assertThat(caller.connection().getNetworkTimeout()).isEqualTo(60_000);
   }
@@ -33,10 +33,11 @@ class CallersSettingsTest extends HandoffFixture {
   @ValueSource(strings = {"0", "5min"})
   void timeouts_areNotChanged(String value) throws Exception {
     setTimeouts(value);
-    hand((tx, token) -> {
-          assertTimeouts(value);
-          return record(tx, "timeouts " + value);
-        })
+    callFence(
+            (tx, token) -> {
+              assertTimeouts(value);
+              return record(tx, "timeouts " + value);
+            })
         .orElseThrow();
     assertTimeouts(value);
   }
@@ -61,7 +62,7 @@ class CallersSettingsTest extends HandoffFixture {
     try (CapturedLog log = CapturedLog.start()) {
       for (int call = 0; call < 2; call++) {
         work = PermittedWork.create(database, queue);
-        hand((tx, token) -> true).orElseThrow();
+        callFence((tx, token) -> true).orElseThrow();
       }
       return log.text();
     }

@@ -32,15 +32,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The caller's token may be cancelled at any point of a call. Before the final decision that leaves
- * nothing of the call; after it, it changes nothing; and no later statement of the connection is
- * ever hit.
+ * Cancellation before the decision rolls back the whole call. Cancellation after it has no effect.
+ * Neither affects later statements on the connection.
  */
 class CancellationPointsTest extends HandoffFixture {
 
   private CancellationSource source;
 
-  /** What a rival can hold so that the entry waits. */
+  /** The locks on which the entry can block. */
   enum Lock {
     EPOCH,
     SCOPE,
@@ -48,11 +47,11 @@ class CancellationPointsTest extends HandoffFixture {
     DISPATCH,
     PERMIT;
 
-    void hold(CompetingTransaction rival, PermittedWork work) throws SQLException {
+    void hold(CompetingTransaction competitor, PermittedWork work) throws SQLException {
       switch (this) {
-        case EPOCH -> rival.holdEpoch();
-        case SCOPE -> rival.holdScope(work);
-        default -> rival.hold(work, Set.of(Row.valueOf(name())));
+        case EPOCH -> competitor.holdEpoch();
+        case SCOPE -> competitor.holdScope(work);
+        default -> competitor.hold(work, Set.of(Row.valueOf(name())));
       }
     }
   }
@@ -69,10 +68,9 @@ class CancellationPointsTest extends HandoffFixture {
       useProxy(proxy);
       mark(caller.connection(), "before the call");
       assertThat(
-              proxy.count(
-                  () -> assertCancelled(() -> handWithoutReachingTheCallback(source.token()))))
+              proxy.count(() -> assertCanceled(() -> callFenceExpectingNoCallback(source.token()))))
           .matches(count -> count.executes() == 0);
-      assertOnlyTheMarkerIsLeftOf("before the call");
+      assertOnlyMarkerCommits("before the call");
     }
   }
 
@@ -81,32 +79,32 @@ class CancellationPointsTest extends HandoffFixture {
   void cancelWhileWaitingForALock_endsTheWait(Lock lock) throws Exception {
     mark(caller.connection(), "waiting for " + lock);
     int backend = caller.backend();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      lock.hold(rival, work);
-      var call = Background.start(() -> handWithoutReachingTheCallback(source.token()));
-      rival.awaitBlocked(backend);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      lock.hold(competitor, work);
+      var call = Background.start(() -> callFenceExpectingNoCallback(source.token()));
+      competitor.awaitBlocked(backend);
       source.cancel();
-      assertCancelled(call::result);
+      assertCanceled(call::result);
     }
-    assertOnlyTheMarkerIsLeftOf("waiting for " + lock);
+    assertOnlyMarkerCommits("waiting for " + lock);
   }
 
-  /** The server ignores a cancel request while it has nothing to do: the request is repeated. */
+  /** An idle backend ignores cancel requests, so the fence must repeat them. */
   @Test
   void cancelBeforeTheStatementArrives_isNotLost() throws Exception {
     try (WireProxy proxy = database.proxy();
-        CompetingTransaction rival = CompetingTransaction.open(database)) {
+        CompetingTransaction competitor = CompetingTransaction.open(database)) {
       useProxy(proxy);
       mark(caller.connection(), "early");
-      rival.hold(work, Set.of(Row.WORK));
+      competitor.hold(work, Set.of(Row.WORK));
       WireFault entry = proxy.hold(before("SAVEPOINT durable_op"));
-      var call = Background.start(() -> handWithoutReachingTheCallback(source.token()));
+      var call = Background.start(() -> callFenceExpectingNoCallback(source.token()));
       entry.awaitReached();
       source.cancel();
       entry.release();
-      assertCancelled(call::result);
-      rival.commit();
-      assertOnlyTheMarkerIsLeftOf("early");
+      assertCanceled(call::result);
+      competitor.commit();
+      assertOnlyMarkerCommits("early");
     }
   }
 
@@ -115,12 +113,12 @@ class CancellationPointsTest extends HandoffFixture {
     application.authorize("blocked");
     mark(caller.connection(), "blocked");
     int backend = caller.backend();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.execute("SELECT 1 FROM app.authority WHERE operation = 'blocked' FOR UPDATE");
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.execute("SELECT 1 FROM app.authority WHERE operation = 'blocked' FOR UPDATE");
       var call =
           Background.start(
-              () -> hand((tx, token) -> authorizeAndRecord(tx, "blocked"), source.token()));
-      rival.awaitBlocked(backend);
+              () -> callFence((tx, token) -> authorizeAndRecord(tx, "blocked"), source.token()));
+      competitor.awaitBlocked(backend);
       source.cancel();
       assertThatThrownBy(call::result)
           .isExactlyInstanceOf(CancellationException.class)
@@ -130,23 +128,23 @@ class CancellationPointsTest extends HandoffFixture {
                       .isInstanceOfSatisfying(
                           SQLException.class, s -> assertThat(s.getSQLState()).isEqualTo("57014")));
     }
-    assertOnlyTheMarkerIsLeftOf("blocked");
+    assertOnlyMarkerCommits("blocked");
   }
 
-  /** The fence looks at the connection after the callback, before it sends the last checks. */
+  /** Hooks into the connection check between the callback and the final checks. */
   @Test
   void cancelAfterTheCallback_isSeenBeforeTheDecision() throws Exception {
     mark(caller.connection(), "undecided");
     AtomicBoolean hasReturned = new AtomicBoolean();
     Connection watched =
         watching(caller.connection(), "isClosed", () -> cancelIf(hasReturned.get()));
-    assertCancelled(
+    assertCanceled(
         () ->
             work.handOff(
                 watched,
                 (tx, t) -> record(tx, "undecided") && !hasReturned.getAndSet(true),
                 source.token()));
-    assertOnlyTheMarkerIsLeftOf("undecided");
+    assertOnlyMarkerCommits("undecided");
   }
 
   private void cancelIf(boolean condition) {
@@ -155,7 +153,7 @@ class CancellationPointsTest extends HandoffFixture {
     }
   }
 
-  /** The same connection, but something happens before one of its methods is called. */
+  /** Returns a proxy that runs an action before the given method. */
   private static Connection watching(Connection real, String method, Runnable before) {
     return (Connection)
         Proxy.newProxyInstance(
@@ -174,7 +172,8 @@ class CancellationPointsTest extends HandoffFixture {
     try (WireProxy proxy = database.proxy()) {
       useProxy(proxy);
       WireFault settlement = proxy.hold(before("SAVEPOINT durable_check"));
-      var call = Background.start(() -> hand((tx, t) -> record(tx, "decided"), source.token()));
+      var call =
+          Background.start(() -> callFence((tx, t) -> record(tx, "decided"), source.token()));
       settlement.awaitReached();
       source.cancel();
       settlement.release();
@@ -184,12 +183,12 @@ class CancellationPointsTest extends HandoffFixture {
     }
   }
 
-  /** An interrupt is not a cancellation, and costs no connection. */
+  /** An interrupt neither cancels the call nor closes the connection. */
   @Test
   void interruptedThread_finishesTheCallAndStaysInterrupted() throws Exception {
     Thread.currentThread().interrupt();
     try {
-      assertThat(hand((tx, token) -> Thread.currentThread().isInterrupted()).orElseThrow())
+      assertThat(callFence((tx, token) -> Thread.currentThread().isInterrupted()).orElseThrow())
           .matches(HandoffResult::handoffPrepared);
     } finally {
       assertThat(Thread.interrupted()).isTrue();
@@ -197,20 +196,20 @@ class CancellationPointsTest extends HandoffFixture {
     assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
   }
 
-  /** The call is all or nothing, and what follows on the connection is never hit. */
+  /** The call is atomic, and its cancel request never reaches a later statement. */
   @Test
   void cancelAtAnyMoment_neverHitsALaterStatement() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     caller.execute("SELECT 1");
-    int cancelled = 0;
+    int canceled = 0;
     for (int round = 0; round < 200; round++) {
       String operation = "round " + round;
       CancellationSource once = new CancellationSource();
       AtomicBoolean over = new AtomicBoolean();
-      // However slow the machine is, some calls are over before anybody cancels.
+      // Ensures that some calls finish before cancellation, even on a slow machine.
       long delay = round % 10 == 0 ? TimeUnit.HOURS.toNanos(1) : random.nextInt(10_000_000);
-      var canceller = Background.start(() -> cancelAfter(once, delay, over));
+      var canceler = Background.start(() -> cancelAfter(once, delay, over));
       boolean prepared = isPrepared(operation, random.nextInt(40), once);
       for (int later = 0; later < 3; later++) {
         assertThat(
@@ -220,18 +219,18 @@ class CancellationPointsTest extends HandoffFixture {
             .isEqualTo(prepared ? "1" : "0");
       }
       over.set(true);
-      canceller.result();
+      canceler.result();
       caller.commit();
-      cancelled += prepared ? 0 : 1;
+      canceled += prepared ? 0 : 1;
     }
-    assertThat(cancelled).as("rounds that were cancelled, seed %s", seed).isBetween(1, 199);
+    assertThat(canceled).as("rounds that were cancelled, seed %s", seed).isBetween(1, 199);
   }
 
-  /** The callback lasts about as long as it takes until it is made to end. */
+  /** The callback's duration is similar to the cancellation delay, so that they race. */
   private boolean isPrepared(String operation, int millis, CancellationSource once)
       throws Exception {
     try {
-      return hand((tx, token) -> record(tx, operation) && rest(millis), once.token())
+      return callFence((tx, token) -> record(tx, operation) && sleepOnServer(millis), once.token())
           .orElseThrow()
           .handoffPrepared();
     } catch (CancellationException e) {
@@ -239,12 +238,12 @@ class CancellationPointsTest extends HandoffFixture {
     }
   }
 
-  private boolean rest(int millis) throws SQLException {
+  private boolean sleepOnServer(int millis) throws SQLException {
     caller.execute("SELECT pg_sleep(" + millis + " / 1000.0)");
     return true;
   }
 
-  /** Cancels after this time, or when the call has ended. */
+  /** Cancels after the delay or when the call finishes, whichever is first. */
   private static boolean cancelAfter(CancellationSource source, long nanos, AtomicBoolean over) {
     long end = System.nanoTime() + nanos;
     while (System.nanoTime() - end < 0 && !over.get()) {
@@ -254,21 +253,21 @@ class CancellationPointsTest extends HandoffFixture {
     return true;
   }
 
-  private OperationResult<HandoffResult> handWithoutReachingTheCallback(CancellationToken token)
+  private OperationResult<HandoffResult> callFenceExpectingNoCallback(CancellationToken token)
       throws Exception {
-    return hand(
+    return callFence(
         (tx, t) -> {
           throw new AssertionError("The callback must not run");
         },
         token);
   }
 
-  private static void assertCancelled(ThrowingCallable call) {
+  private static void assertCanceled(ThrowingCallable call) {
     assertThatThrownBy(call).isExactlyInstanceOf(CancellationException.class);
   }
 
-  /** Also the end of the test's transaction. */
-  private void assertOnlyTheMarkerIsLeftOf(String operation) throws SQLException {
+  /** Also commits the caller's transaction. */
+  private void assertOnlyMarkerCommits(String operation) throws SQLException {
     assertNothingLocked();
     assertSavepointsReleased();
     caller.commit();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The caller's token ends a wait at once, and only that. */
+/** Canceling the token interrupts a lock wait and leaves the transaction usable. */
 class CancellationTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();
@@ -42,38 +42,38 @@ class CancellationTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void tokenCancelledWhileWaitingForARow_endsTheWaitAndLeavesNothing(Row row) throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, Set.of(row));
-      assertCancelEndsTheWait(rival, (tx, token) -> true);
+  void tokenCanceledWhileWaitingForARow_endsTheWaitAndLeavesNothing(Row row) throws Exception {
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, Set.of(row));
+      assertCancelEndsTheWait(competitor, (tx, token) -> true);
     }
     assertNothingLocked();
   }
 
   @Test
-  void tokenCancelledWhileWaitingForTheEpoch_endsTheWaitAndLeavesNothing() throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.holdEpoch();
-      assertCancelEndsTheWait(rival, (tx, token) -> true);
+  void tokenCanceledWhileWaitingForTheEpoch_endsTheWaitAndLeavesNothing() throws Exception {
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.holdEpoch();
+      assertCancelEndsTheWait(competitor, (tx, token) -> true);
     }
     assertNothingLocked();
   }
 
   @Test
-  void tokenCancelledWhileTheCallbackWaits_endsTheWaitAndLeavesNothing() throws Exception {
+  void tokenCanceledWhileTheCallbackWaits_endsTheWaitAndLeavesNothing() throws Exception {
     application.authorize("waits");
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.execute("SELECT 1 FROM app.authority WHERE operation = 'waits' FOR UPDATE");
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.execute("SELECT 1 FROM app.authority WHERE operation = 'waits' FOR UPDATE");
       assertCancelEndsTheWait(
-          rival, (tx, token) -> ApplicationSchema.authorizeAndRecord(tx, "waits"));
+          competitor, (tx, token) -> ApplicationSchema.authorizeAndRecord(tx, "waits"));
     }
     assertNothingLocked();
   }
 
   @Test
-  void tokenCancelledRightAfterTheEntry_isSeenBeforeTheDecision() throws Exception {
+  void tokenCanceledRightAfterTheEntry_isSeenBeforeTheDecision() throws Exception {
     CancellationSource source = new CancellationSource();
-    Connection watched = cancellingAfterTrip(1, source);
+    Connection watched = cancelingAfterRoundTrip(1, source);
 
     assertThatThrownBy(
             () -> work.run(fence -> fence.execute(watched, (tx, t) -> true, source.token())))
@@ -83,9 +83,9 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCancelledRightAfterTheEntry_winsOverARefusal() throws Exception {
+  void tokenCanceledRightAfterTheEntry_winsOverARefusal() throws Exception {
     CancellationSource source = new CancellationSource();
-    Connection watched = cancellingAfterTrip(1, source);
+    Connection watched = cancelingAfterRoundTrip(1, source);
     work.update(Row.DISPATCH, "lease_generation = 2");
 
     assertThatThrownBy(
@@ -94,7 +94,7 @@ class CancellationTest extends HandoffFixture {
     assertNothingLocked();
   }
 
-  private Connection cancellingAfterTrip(int trip, CancellationSource source) {
+  private Connection cancelingAfterRoundTrip(int trip, CancellationSource source) {
     AtomicInteger trips = new AtomicInteger();
     return intercepting(
         Connection.class,
@@ -113,16 +113,16 @@ class CancellationTest extends HandoffFixture {
                 : statement);
   }
 
-  /** The same object, but what one method returns goes through the function. */
+  /** Returns a proxy that replaces the result of one method. */
   private static <T> T intercepting(
-      Class<T> type, T real, String method, UnaryOperator<@Nullable Object> answer) {
+      Class<T> type, T real, String method, UnaryOperator<@Nullable Object> returnValue) {
     Object proxy =
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, called, arguments) -> {
               Object result = called.invoke(real, arguments);
-              return called.getName().equals(method) ? answer.apply(result) : result;
+              return called.getName().equals(method) ? returnValue.apply(result) : result;
             });
     return type.cast(proxy);
   }
@@ -160,13 +160,14 @@ class CancellationTest extends HandoffFixture {
   }
 
   private void assertCancelEndsTheWait(
-      CompetingTransaction rival, ConnectionHandoffCallback<Exception> callback) throws Exception {
+      CompetingTransaction competitor, ConnectionHandoffCallback<Exception> callback)
+      throws Exception {
     caller.execute("SET lock_timeout = 0");
     int backend = caller.backend();
     caller.commit();
     CancellationSource source = new CancellationSource();
-    Future<?> waiting = helper.submit(() -> hand(callback, source.token()));
-    rival.awaitBlocked(backend);
+    Future<?> waiting = helper.submit(() -> callFence(callback, source.token()));
+    competitor.awaitBlocked(backend);
     source.cancel();
 
     assertThatThrownBy(() -> waiting.get(300, TimeUnit.SECONDS))

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The connection is lost while COMMIT is under way: the application cannot know whether its handoff
- * was committed, so it does not send. The store knows, and the ledger agrees with it.
+ * If the connection is lost during COMMIT, the application does not send. The verified outcome
+ * always matches the ledger.
  */
 class CommitOutcomeUnknownTest extends HandoffFixture {
 
@@ -48,7 +48,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   }
 
   @Test
-  void answeredCommit_isSent() throws Exception {
+  void acknowledgedCommit_isSent() throws Exception {
     send("answered");
     assertThat(sent).containsExactly("answered");
   }
@@ -80,10 +80,10 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
   void cutWhileTheServerCommits_isInProgressUntilItHasCommitted() throws Exception {
     commitsWaitForAnAdvisoryLock();
     int backend = caller.backend();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.execute("SELECT pg_advisory_xact_lock(4711)");
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.execute("SELECT pg_advisory_xact_lock(4711)");
       var call = Background.start(() -> send("committing"));
-      rival.awaitBlocked(backend);
+      competitor.awaitBlocked(backend);
       caller.connection().abort(Runnable::run);
       assertThatThrownBy(call::result).isInstanceOf(SQLException.class);
 
@@ -92,7 +92,7 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
           .isInstanceOfSatisfying(
               HandoffNotCommittedException.class,
               e -> assertThat(e.outcome()).isEqualTo(TransactionOutcome.IN_PROGRESS));
-      rival.commit();
+      competitor.commit();
       await()
           .atMost(Duration.ofMinutes(5))
           .until(() -> outcomeOf(handoffs.get(0)) == TransactionOutcome.COMMITTED);
@@ -101,9 +101,9 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     assertThat(sent).isEmpty();
   }
 
-  /** The COMMIT is on its way: the same question, asked too early, lets nothing through either. */
+  /** Verification fails while the COMMIT is still in transit. */
   @Test
-  void commitOnItsWay_isInProgress() throws Exception {
+  void commitInTransit_isInProgress() throws Exception {
     try (WireFault commit = proxy.hold(before("COMMIT"))) {
       var call = Background.start(() -> send("on its way"));
       commit.awaitReached();
@@ -115,9 +115,9 @@ class CommitOutcomeUnknownTest extends HandoffFixture {
     assertThat(sent).containsExactly("on its way");
   }
 
-  /** As an application does it: hand off, commit, make sure, and only then call the provider. */
+  /** Hands off, commits, verifies the commit and calls the provider. */
   private boolean send(String operation) throws Exception {
-    handoffs.add(hand((tx, token) -> record(tx, operation)).orElseThrow());
+    handoffs.add(callFence((tx, token) -> record(tx, operation)).orElseThrow());
     caller.commit();
     work.fence().requireCommitted(handoffs.get(0));
     return sent.add(operation);

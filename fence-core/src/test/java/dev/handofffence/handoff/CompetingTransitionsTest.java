@@ -12,16 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * What takes the effect away from a claim and a handoff of that claim exclude each other: the
- * second waits for the first, and sees what it did.
- */
+/** A handoff and a transition that revokes its claim are serialized in either order. */
 class CompetingTransitionsTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
   void transition_waitsForTheHandoffsCommit(Transition transition) throws Exception {
-    assertThat(hand((tx, token) -> record(tx, "first " + transition)).isSuccess()).isTrue();
+    assertThat(callFence((tx, token) -> record(tx, "first " + transition)).isSuccess()).isTrue();
     try (CallerSession competitor = transition.session(database)) {
       var second =
           Background.start(
@@ -45,17 +42,17 @@ class CompetingTransitionsTest extends HandoffFixture {
       transition.perform(competitor, work);
       competitor.commit();
     }
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(refusal(transition));
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(refusal(transition));
     assertNothingLocked();
   }
 
   @ParameterizedTest
   @EnumSource
-  void transitionUnderWay_makesTheHandoffWaitAndRefuse(Transition transition) throws Exception {
+  void transitionInProgress_makesTheHandoffWaitAndRefuse(Transition transition) throws Exception {
     int backend = caller.backend();
     try (CallerSession competitor = transition.session(database)) {
       transition.perform(competitor, work);
-      var second = Background.start(this::handWithoutReachingTheCallback);
+      var second = Background.start(this::callFenceExpectingNoCallback);
       Waits.untilBlockedBy(database, competitor.backend());
       assertThat(second.isDone()).as("backend %s waits", backend).isFalse();
 
@@ -70,7 +67,8 @@ class CompetingTransitionsTest extends HandoffFixture {
   void transitionThatRollsBack_letsTheHandoffThrough(Transition transition) throws Exception {
     try (CallerSession competitor = transition.session(database)) {
       transition.perform(competitor, work);
-      var second = Background.start(() -> hand((tx, token) -> record(tx, "late " + transition)));
+      var second =
+          Background.start(() -> callFence((tx, token) -> record(tx, "late " + transition)));
       Waits.untilBlockedBy(database, competitor.backend());
 
       competitor.connection().rollback();
@@ -78,18 +76,18 @@ class CompetingTransitionsTest extends HandoffFixture {
     }
   }
 
-  /** The pump goes on renewing: a slow handoff does not lose its lease by its own locks. */
+  /** A handoff's own locks must not make it lose its lease. */
   @Test
   void renewal_passesWhileAHandoffIsOpen() throws Exception {
-    assertThat(hand((tx, token) -> true).isSuccess()).isTrue();
-    try (CallerSession pump = CallerSession.open(database)) {
-      pump.execute("SET LOCAL lock_timeout = '1s'");
-      pump.execute("SELECT set_config('durable.scopes', '" + work.scopes() + "', true)");
-      pump.execute(
+    assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();
+    try (CallerSession worker = CallerSession.open(database)) {
+      worker.execute("SET LOCAL lock_timeout = '1s'");
+      worker.execute("SELECT set_config('durable.scopes', '" + work.scopes() + "', true)");
+      worker.execute(
           "UPDATE durable.dispatch SET lease_expires_at = lease_expires_at + interval '1 minute'"
               + " WHERE "
               + work.key());
-      pump.commit();
+      worker.commit();
     }
     assertAllLocked();
   }

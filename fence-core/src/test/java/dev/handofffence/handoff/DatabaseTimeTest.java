@@ -19,9 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Leases and deadlines are judged by the database's clock, at the entry and again after the
- * callback. The clock is stopped and moved by hand; the lease of a new Work ends one hour after its
- * now.
+ * The database clock determines lease and deadline expiry, before and after the callback. These
+ * tests control that clock. Each job starts with a one-hour lease.
  */
 class DatabaseTimeTest extends HandoffFixture {
 
@@ -46,37 +45,39 @@ class DatabaseTimeTest extends HandoffFixture {
     clock.advance(Duration.ofHours(-7));
     work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
     deadlineIn("1 hour");
-    assertThat(handWhilePasses(LEASE.minus(TICK)).orElseThrow().handoffPrepared()).isTrue();
+    assertThat(callFenceAndAdvanceClock(LEASE.minus(TICK)).orElseThrow().handoffPrepared())
+        .isTrue();
   }
 
   @Test
   void jvmClockHoursBehind_doesNotProlongALease() throws Exception {
     clock.advance(Duration.ofHours(14));
     work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
-    assertThat(handWhilePasses(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(refusal(Problem.LEASE_EXPIRED));
+    assertThat(callFenceAndAdvanceClock(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
   @Test
-  void leaseThatEndsDuringTheCallback_isRefused() throws Exception {
-    assertThat(handWhilePasses(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
+  void leaseThatExpiresDuringTheCallback_isRefused() throws Exception {
+    assertThat(callFenceAndAdvanceClock(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
   @Test
-  void leaseThatEndsATickLater_isGood() throws Exception {
-    assertThat(handWhilePasses(LEASE.minus(TICK)).orElseThrow().handoffPrepared()).isTrue();
+  void leaseThatExpiresATickLater_isValid() throws Exception {
+    assertThat(callFenceAndAdvanceClock(LEASE.minus(TICK)).orElseThrow().handoffPrepared())
+        .isTrue();
   }
 
   @Test
-  void leaseThatEndedBeforeTheCall_isRefusedBeforeTheCallback() throws Exception {
+  void leaseThatExpiredBeforeTheCall_isRefusedBeforeTheCallback() throws Exception {
     clock.advance(LEASE);
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(refusal(Problem.LEASE_EXPIRED));
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
   @Test
-  void leaseRenewedDuringTheCallback_isGood() throws Exception {
+  void leaseRenewedDuringTheCallback_isValid() throws Exception {
     OperationResult<HandoffResult> result =
-        hand(
+        callFence(
             (tx, token) -> {
               clock.advance(LEASE);
               work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
@@ -85,11 +86,11 @@ class DatabaseTimeTest extends HandoffFixture {
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
   }
 
-  /** A late refusal wins over what the callback said. */
+  /** A failed final check overrides the callback's result. */
   @Test
-  void leaseThatEndsDuringACallbackThatSaysNo_isRefused() throws Exception {
+  void leaseThatExpiresDuringACallbackThatReturnsFalse_isRefused() throws Exception {
     OperationResult<HandoffResult> result =
-        hand(
+        callFence(
             (tx, token) -> {
               clock.advance(LEASE);
               return false;
@@ -97,18 +98,19 @@ class DatabaseTimeTest extends HandoffFixture {
     assertThat(result).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
-  /** The time is judged when the last lock is there. */
+  /** Time is evaluated after the last lock is acquired. */
   @ParameterizedTest
   @EnumSource
-  void leaseThatEndsWhileTheCallWaitsForARow_isRefusedBeforeTheCallback(Row row) throws Exception {
+  void leaseThatExpiresWhileTheCallWaitsForARow_isRefusedBeforeTheCallback(Row row)
+      throws Exception {
     int backend = caller.backend();
     caller.commit();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, Set.of(row));
-      var call = Background.start(this::handWithoutReachingTheCallback);
-      rival.awaitBlocked(backend);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, Set.of(row));
+      var call = Background.start(this::callFenceExpectingNoCallback);
+      competitor.awaitBlocked(backend);
       clock.advance(LEASE);
-      rival.commit();
+      competitor.commit();
       assertThat(call.result()).isEqualTo(refusal(Problem.LEASE_EXPIRED));
     }
   }
@@ -116,36 +118,37 @@ class DatabaseTimeTest extends HandoffFixture {
   @Test
   void deadlineThatPassesDuringTheCallback_isRefused() throws Exception {
     deadlineIn("30 minutes");
-    assertThat(handWhilePasses(Duration.ofMinutes(30))).isEqualTo(refusal(Problem.DEADLINE_PASSED));
+    assertThat(callFenceAndAdvanceClock(Duration.ofMinutes(30)))
+        .isEqualTo(refusal(Problem.DEADLINE_PASSED));
   }
 
   @Test
-  void deadlineATickLater_isGood() throws Exception {
+  void deadlineATickLater_isValid() throws Exception {
     deadlineIn("30 minutes");
-    assertThat(handWhilePasses(Duration.ofMinutes(30).minus(TICK)).isSuccess()).isTrue();
+    assertThat(callFenceAndAdvanceClock(Duration.ofMinutes(30).minus(TICK)).isSuccess()).isTrue();
   }
 
   @Test
   void deadlineThatPassedBeforeTheCall_isRefusedBeforeTheCallback() throws Exception {
     deadlineIn("0");
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(refusal(Problem.DEADLINE_PASSED));
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(refusal(Problem.DEADLINE_PASSED));
   }
 
   @Test
   void leaseExpiry_winsOverAnElapsedDeadline() throws Exception {
     deadlineIn("30 minutes");
-    assertThat(handWhilePasses(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
+    assertThat(callFenceAndAdvanceClock(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));
   }
 
   @Test
   void noDeadline_neverPasses() throws Exception {
     work.update(Row.DISPATCH, "lease_expires_at = lease_expires_at + interval '99 years'");
-    assertThat(handWhilePasses(Duration.ofDays(36_000)).isSuccess()).isTrue();
+    assertThat(callFenceAndAdvanceClock(Duration.ofDays(36_000)).isSuccess()).isTrue();
     clock.advance(Duration.ofDays(-36_000));
   }
 
-  private OperationResult<HandoffResult> handWhilePasses(Duration time) throws Exception {
-    return hand(
+  private OperationResult<HandoffResult> callFenceAndAdvanceClock(Duration time) throws Exception {
+    return callFence(
         (tx, token) -> {
           clock.advance(time);
           return record(tx, work.scopeId());

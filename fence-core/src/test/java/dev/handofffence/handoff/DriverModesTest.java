@@ -15,13 +15,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The driver prepares statements after a number of executions, sets savepoints of its own, and has
- * several ways to send queries: in each of these modes every call ends as it should. Modes in which
- * that is impossible are refused ({@link UsageErrorTest}).
+ * The fence behaves the same in every supported prepare, autosave and query mode of the driver.
+ * {@link UsageErrorTest} covers the unsupported modes.
  */
 class DriverModesTest extends HandoffFixture {
 
-  /** More than the driver needs to prepare a statement on the server. */
+  /** Exceeds the driver's default prepare threshold. */
   private static final int WARM = 7;
 
   @ParameterizedTest
@@ -37,13 +36,11 @@ class DriverModesTest extends HandoffFixture {
         "defaultRowFetchSize=1",
         "binaryTransfer=false"
       })
-  void everyEnding_isTheSameInEveryMode(String options) throws Exception {
-    assertEveryEnding(options);
+  void everyOutcome_isTheSameInEveryMode(String options) throws Exception {
+    assertEveryOutcome(options);
   }
 
-  /**
-   * Drivers before 42.7.10 are refused with it; the rail pgjdbc, which has one, leaves this out.
-   */
+  /** Tagged so that runs with a driver older than 42.7.10 can exclude it. */
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(
@@ -53,24 +50,24 @@ class DriverModesTest extends HandoffFixture {
         "autosave=always prepareThreshold=1",
         "autosave=always cleanupSavepoints=true"
       })
-  void everyEnding_isTheSameUnderAutosave(String options) throws Exception {
-    assertEveryEnding(options);
+  void everyOutcome_isTheSameUnderAutosave(String options) throws Exception {
+    assertEveryOutcome(options);
   }
 
-  private void assertEveryEnding(String options) throws Exception {
+  private void assertEveryOutcome(String options) throws Exception {
     try (CallerSession session = CallerSession.open(database.runtimeWith(options.split(" ")))) {
       session.execute("SET lock_timeout = '3s'");
       session.commit();
-      assertEveryEnding(session, options + " cold ");
+      assertEveryOutcome(session, options + " cold ");
       for (int call = 0; call < WARM; call++) {
         work.handOff(session.connection(), (tx, token) -> true, CancellationToken.none());
         session.commit();
       }
-      assertEveryEnding(session, options + " warm ");
+      assertEveryOutcome(session, options + " warm ");
     }
   }
 
-  /** The driver has undone the failed statement: nothing aborts, and nothing is lost at commit. */
+  /** The driver rolls back only the failed statement, so the transaction can commit. */
   @Tag("autosave")
   @Test
   void autosaveAlways_makesASwallowedErrorHarmless() throws Exception {
@@ -88,20 +85,21 @@ class DriverModesTest extends HandoffFixture {
     assertThat(application.isRecorded("harmless")).isTrue();
   }
 
-  private void assertEveryEnding(CallerSession session, String prefix) throws Exception {
-    for (Ending ending : Ending.values()) {
-      if (ending != Ending.SWALLOWED_AN_ERROR || !prefix.contains("autosave=always")) {
-        assertEnds(session, ending, prefix + ending);
+  private void assertEveryOutcome(CallerSession session, String prefix) throws Exception {
+    for (CallOutcome outcome : CallOutcome.values()) {
+      if (outcome != CallOutcome.SWALLOWED_AN_ERROR || !prefix.contains("autosave=always")) {
+        assertEnds(session, outcome, prefix + outcome);
       }
     }
   }
 
-  private void assertEnds(CallerSession session, Ending ending, String operation) throws Exception {
+  private void assertEnds(CallerSession session, CallOutcome outcome, String operation)
+      throws Exception {
     mark(session.connection(), operation);
-    ending.reach(database, PermittedWork.create(database), session.connection(), operation);
+    outcome.produce(database, PermittedWork.create(database), session.connection(), operation);
     assertThat(session.scopes()).as(operation).isEmpty();
     session.commit();
     assertThat(application.isMarked(operation)).as(operation).isTrue();
-    assertThat(application.isRecorded(operation)).as(operation).isEqualTo(ending.keepsWrites());
+    assertThat(application.isRecorded(operation)).as(operation).isEqualTo(outcome.keepsWrites());
   }
 }

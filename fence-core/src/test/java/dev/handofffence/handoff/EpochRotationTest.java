@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * After a restore a deployer rotates the epoch: the rotation waits for every open handoff, and when
- * it is through, nothing of the old epoch commits any more.
- */
+/** Epoch rotation waits for open handoffs. No handoff of the old epoch commits afterwards. */
 class EpochRotationTest extends HandoffFixture {
 
   private static final OperationResult<HandoffResult> OLD_EPOCH =
@@ -41,7 +38,7 @@ class EpochRotationTest extends HandoffFixture {
 
   @Test
   void rotation_waitsForAnOpenHandoffTransaction() throws Exception {
-    assertPrepared(hand((tx, token) -> record(tx, "before the rotation")));
+    assertPrepared(callFence((tx, token) -> record(tx, "before the rotation")));
     var rotation = Background.start(this::rotate);
     Waits.untilBlockedBy(database, caller.backend());
     assertThat(database.queryValue("SELECT active_epoch FROM durable.store"))
@@ -50,17 +47,17 @@ class EpochRotationTest extends HandoffFixture {
     caller.commit();
     assertThat(rotation.result()).isNotEqualTo(epoch());
     assertThat(application.isRecorded("before the rotation")).isTrue();
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(OLD_EPOCH);
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(OLD_EPOCH);
   }
 
-  /** The call reads the store in the statement after the lock, so it sees what it waited for. */
+  /** The store is read after the lock is acquired, so the call sees the rotation. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void callDuringARotation_waitsForItsEnd(boolean commits) throws Exception {
     int backend = caller.backend();
     try (CompetingTransaction rotation = CompetingTransaction.open(database)) {
       rotation.execute(ACTIVATE_ANOTHER);
-      var call = Background.start(() -> hand((tx, token) -> true));
+      var call = Background.start(() -> callFence((tx, token) -> true));
       rotation.awaitBlocked(backend);
       rotation.execute(commits ? "COMMIT" : "ROLLBACK");
       assertThat(call.result())

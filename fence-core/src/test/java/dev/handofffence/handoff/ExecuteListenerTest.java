@@ -133,8 +133,8 @@ class ExecuteListenerTest extends HandoffFixture {
     Configuration jooq = with(ExecuteListener.onExecuteStart(context -> {}));
     CancellationSource source = new CancellationSource();
     int backend = caller.backend();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, List.of(Row.WORK));
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, List.of(Row.WORK));
       var waiting =
           Background.start(
               () ->
@@ -142,7 +142,7 @@ class ExecuteListenerTest extends HandoffFixture {
                       () ->
                           work.run(
                               fence -> fence.execute(jooq, (tx, token) -> true, source.token()))));
-      rival.awaitBlocked(backend);
+      competitor.awaitBlocked(backend);
       source.cancel();
       assertThat(waiting.result()).isInstanceOf(CancellationException.class);
     }

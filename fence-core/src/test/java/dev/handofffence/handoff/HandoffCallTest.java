@@ -21,7 +21,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 
-/** What a callback is given, and how calls of one fence follow each other. */
+/** Callback arguments, and sequential, reentrant and concurrent calls. */
 class HandoffCallTest extends HandoffFixture {
 
   @Test
@@ -51,7 +51,7 @@ class HandoffCallTest extends HandoffFixture {
     CancellationToken token = new CancellationSource().token();
     List<Object> given = new ArrayList<>();
 
-    hand(
+    callFence(
         (connection, cancellation) -> {
           given.add(connection);
           given.add(cancellation);
@@ -111,7 +111,7 @@ class HandoffCallTest extends HandoffFixture {
   @Test
   void overlappingCall_throwsBeforeASecondCallback_andTheFenceWorksAfterwards() throws Exception {
     CountDownLatch inCallback = new CountDownLatch(1);
-    CountDownLatch goOn = new CountDownLatch(1);
+    CountDownLatch resume = new CountDownLatch(1);
     AtomicInteger callbacks = new AtomicInteger();
     ExecutorService helper = Executors.newSingleThreadExecutor();
     try {
@@ -126,7 +126,7 @@ class HandoffCallTest extends HandoffFixture {
                                 (tx, token) -> {
                                   callbacks.incrementAndGet();
                                   inCallback.countDown();
-                                  goOn.await();
+                                  resume.await();
                                   return true;
                                 },
                                 CancellationToken.none())
@@ -140,7 +140,7 @@ class HandoffCallTest extends HandoffFixture {
                             (tx, token) -> callbacks.incrementAndGet() > 0,
                             CancellationToken.none()))
                 .isInstanceOf(IllegalStateException.class);
-            goOn.countDown();
+            resume.countDown();
             assertThat(first.get()).isTrue();
             assertThat(callbacks).hasValue(1);
             return assertStillWorks(fence);
@@ -151,7 +151,7 @@ class HandoffCallTest extends HandoffFixture {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // null is what is tested
+  @SuppressWarnings("NullAway") // passes null on purpose
   void nullArgument_isRefusedAndTheTransactionStaysUsable() throws Exception {
     work.run(
         fence -> {

@@ -23,9 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-/**
- * A database for the class; for each test a permitted Work and a caller with an open transaction.
- */
+/** Provides a database per class, and a running job and a caller transaction per test. */
 @TestInstance(Lifecycle.PER_CLASS)
 public abstract class HandoffFixture {
 
@@ -51,7 +49,7 @@ public abstract class HandoffFixture {
   protected void openTransaction() throws SQLException {
     work = PermittedWork.create(database);
     caller = CallerSession.open(database);
-    // A wait that a test does not expect fails it instead of hanging.
+    // An unexpected lock wait fails the test instead of hanging it.
     caller.execute("SET lock_timeout = '5min'");
     caller.commit();
   }
@@ -76,13 +74,13 @@ public abstract class HandoffFixture {
     work = PermittedWork.create(database, PermittedWork.queue(database).allowEndpoint(url).build());
   }
 
-  /** One call of the fence in the caller's transaction, inside a live invocation. */
-  <X extends Exception> OperationResult<HandoffResult> hand(ConnectionHandoffCallback<X> callback)
-      throws Exception {
-    return hand(callback, CancellationToken.none());
+  /** Calls the job's fence in the caller's transaction. */
+  <X extends Exception> OperationResult<HandoffResult> callFence(
+      ConnectionHandoffCallback<X> callback) throws Exception {
+    return callFence(callback, CancellationToken.none());
   }
 
-  <X extends Exception> OperationResult<HandoffResult> hand(
+  <X extends Exception> OperationResult<HandoffResult> callFence(
       ConnectionHandoffCallback<X> callback, CancellationToken token) throws Exception {
     return work.run(fence -> fence.execute(caller.connection(), callback, token));
   }
@@ -98,15 +96,15 @@ public abstract class HandoffFixture {
     }
   }
 
-  /** A call that ends before its callback. */
-  OperationResult<HandoffResult> handWithoutReachingTheCallback() throws Exception {
-    return hand(
+  /** Calls the fence and fails if the callback runs. */
+  OperationResult<HandoffResult> callFenceExpectingNoCallback() throws Exception {
+    return callFence(
         (transaction, token) -> {
           throw new AssertionError("The callback must not run");
         });
   }
 
-  /** Both savepoints of the call are released, and the transaction goes on. */
+  /** Asserts that both savepoints are released and the transaction is usable. */
   protected void assertSavepointsReleased() throws SQLException {
     for (String savepoint : new String[] {"durable_op", "durable_cb"}) {
       caller.execute("SAVEPOINT probe");
@@ -118,14 +116,14 @@ public abstract class HandoffFixture {
     }
   }
 
-  /** The call has left no lock of its own: neither on rows nor on epoch and scope. */
+  /** Asserts that no row, scope or epoch lock is held. */
   void assertNothingLocked() {
     assertThat(locks.lockedRowsOf(work)).isEmpty();
     assertThat(locks.epochIsLocked()).isFalse();
     assertThat(locks.scopeIsLocked(work)).isFalse();
   }
 
-  /** All rows of the Work, its scope and the epoch are locked. */
+  /** Asserts that the job's rows, its scope and the epoch are locked. */
   protected void assertAllLocked() {
     assertThat(locks.lockedRowsOf(work)).containsExactly(PermittedWork.Row.values());
     assertThat(locks.epochIsLocked()).isTrue();

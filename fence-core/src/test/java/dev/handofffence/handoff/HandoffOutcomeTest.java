@@ -25,15 +25,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each way a call can end: what becomes of the callback's writes, the savepoints, the locks and the
- * scope (protocol section 6). The marker is what the caller wrote before.
+ * Checks the callback's writes, savepoints, locks and scope after each outcome (protocol section
+ * 6). The marker is a row that the caller wrote before the call.
  */
 class HandoffOutcomeTest extends HandoffFixture {
 
   @Test
   void callbackTrue_keepsItsWritesAndTheLocksUntilTheCallerCommits() throws Exception {
     mark(caller.connection(), "true");
-    OperationResult<HandoffResult> result = hand((tx, token) -> record(tx, "true"));
+    OperationResult<HandoffResult> result = callFence((tx, token) -> record(tx, "true"));
 
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
     assertThat(outcomeOf(result.orElseThrow())).isEqualTo(TransactionOutcome.IN_PROGRESS);
@@ -46,9 +46,9 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertNothingLocked();
   }
 
-  /** The history of permits is neither judged nor locked. */
+  /** Earlier permits are neither checked nor locked. */
   @Test
-  void permitOfAnEarlierClaim_isNotLookedAt() throws Exception {
+  void permitOfAnEarlierClaim_isIgnored() throws Exception {
     database.execute(
         "INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no,"
             + " lease_owner, granted_at, settled_at, state) SELECT scope_key, work_id, 0, 1, 1,"
@@ -56,7 +56,8 @@ class HandoffOutcomeTest extends HandoffFixture {
             + " FROM durable.work WHERE "
             + work.key());
 
-    assertThat(hand((tx, token) -> record(tx, "again")).orElseThrow().handoffPrepared()).isTrue();
+    assertThat(callFence((tx, token) -> record(tx, "again")).orElseThrow().handoffPrepared())
+        .isTrue();
 
     assertThat(database.queryValue("SELECT count(*) FROM durable.permit WHERE " + work.key()))
         .isEqualTo("2");
@@ -70,11 +71,11 @@ class HandoffOutcomeTest extends HandoffFixture {
   void callbackFalse_removesItsWritesAndKeepsTheLocks() throws Exception {
     mark(caller.connection(), "false");
     HandoffResult result =
-        hand((tx, token) -> record(tx, "false") && refuseAuthority()).orElseThrow();
+        callFence((tx, token) -> record(tx, "false") && refuseAuthority()).orElseThrow();
 
     assertThat(result.handoffPrepared()).isFalse();
     assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf("false");
+    assertOnlyMarkerCommits("false");
   }
 
   @Test
@@ -82,17 +83,17 @@ class HandoffOutcomeTest extends HandoffFixture {
     mark(caller.connection(), "refused");
     work.update(Row.DISPATCH, "lease_generation = 2");
 
-    assertThat(handWithoutReachingTheCallback())
+    assertThat(callFenceExpectingNoCallback())
         .isEqualTo(OperationResult.failure(Problem.CLAIM_LOST));
     assertNothingLocked();
-    assertOnlyTheMarkerIsLeftOf("refused");
+    assertOnlyMarkerCommits("refused");
   }
 
   @Test
   void refusalAfterTheCallback_removesItsWritesAndKeepsTheLocks() throws Exception {
     mark(caller.connection(), "late");
     OperationResult<HandoffResult> result =
-        hand(
+        callFence(
             (tx, token) -> {
               work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp()");
               return record(tx, "late");
@@ -100,7 +101,7 @@ class HandoffOutcomeTest extends HandoffFixture {
 
     assertThat(result).isEqualTo(OperationResult.failure(Problem.LEASE_EXPIRED));
     assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf("late");
+    assertOnlyMarkerCommits("late");
   }
 
   static Stream<Throwable> throwables() {
@@ -120,22 +121,22 @@ class HandoffOutcomeTest extends HandoffFixture {
     String operation = thrown.getClass().getSimpleName();
     mark(caller.connection(), operation);
 
-    assertThatThrownBy(() -> hand((tx, token) -> record(tx, operation) && raise(thrown)))
+    assertThatThrownBy(() -> callFence((tx, token) -> record(tx, operation) && raise(thrown)))
         .isSameAs(thrown)
         .hasNoSuppressedExceptions();
     assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf(operation);
+    assertOnlyMarkerCommits(operation);
   }
 
   @Test
   void callbackThrowsItsOwnSqlError_leavesAUsableTransaction() throws Exception {
     mark(caller.connection(), "sql error");
 
-    assertThatThrownBy(() -> hand((tx, token) -> record(tx, "sql error") && fail(tx)))
+    assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "sql error") && fail(tx)))
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo("22012"));
     assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf("sql error");
+    assertOnlyMarkerCommits("sql error");
   }
 
   @Test
@@ -145,7 +146,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     Throwable thrown =
         catchThrowable(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "swallowed");
                       assertThatThrownBy(() -> fail(tx)).isInstanceOf(SQLException.class);
@@ -157,17 +158,17 @@ class HandoffOutcomeTest extends HandoffFixture {
         .hasMessageContaining("swallowed an SQL error")
         .hasCauseInstanceOf(SQLException.class);
     assertAllLocked();
-    assertOnlyTheMarkerIsLeftOf("swallowed");
+    assertOnlyMarkerCommits("swallowed");
   }
 
   @Test
-  void tokenCancelledByTheCallback_removesEverythingOfTheCall() throws Exception {
+  void tokenCanceledByTheCallback_removesEverythingOfTheCall() throws Exception {
     mark(caller.connection(), "canceled");
     CancellationSource source = new CancellationSource();
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "canceled");
                       source.cancel();
@@ -176,18 +177,18 @@ class HandoffOutcomeTest extends HandoffFixture {
                     source.token()))
         .isInstanceOf(CancellationException.class);
     assertNothingLocked();
-    assertOnlyTheMarkerIsLeftOf("canceled");
+    assertOnlyMarkerCommits("canceled");
   }
 
   @Test
-  void callbackThrowsAfterCancellation_ridesSuppressedOnTheCancellation() throws Exception {
+  void callbackThrowsAfterCancellation_isSuppressedOnTheCancellation() throws Exception {
     mark(caller.connection(), "cancelled, thrown");
     CancellationSource source = new CancellationSource();
     IOException thrown = new IOException("gave up");
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "cancelled, thrown");
                       source.cancel();
@@ -197,13 +198,14 @@ class HandoffOutcomeTest extends HandoffFixture {
         .isInstanceOf(CancellationException.class)
         .hasSuppressedException(thrown);
     assertNothingLocked();
-    assertOnlyTheMarkerIsLeftOf("cancelled, thrown");
+    assertOnlyMarkerCommits("cancelled, thrown");
   }
 
   @Test
-  void tokenCancelledAfterTheDecision_doesNotTakeItBack() throws Exception {
+  void tokenCanceledAfterTheDecision_hasNoEffect() throws Exception {
     CancellationSource source = new CancellationSource();
-    HandoffResult result = hand((tx, token) -> record(tx, "decided"), source.token()).orElseThrow();
+    HandoffResult result =
+        callFence((tx, token) -> record(tx, "decided"), source.token()).orElseThrow();
     source.cancel();
 
     assertThat(result.handoffPrepared()).isTrue();
@@ -213,8 +215,8 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertThat(application.isRecorded("decided")).isTrue();
   }
 
-  /** Also the end of the test's transaction. */
-  private void assertOnlyTheMarkerIsLeftOf(String operation) throws SQLException {
+  /** Also commits the caller's transaction. */
+  private void assertOnlyMarkerCommits(String operation) throws SQLException {
     assertSettled();
     caller.commit();
     assertThat(application.isRecorded(operation)).isFalse();
@@ -238,7 +240,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     }
   }
 
-  /** Throws anything as it is: the callback's type parameter covers checked exceptions. */
+  /** Throws an exception or error without wrapping it. */
   private static boolean raise(Throwable thrown) throws Exception {
     if (thrown instanceof Error error) {
       throw error;

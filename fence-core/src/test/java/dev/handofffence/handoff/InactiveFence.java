@@ -18,7 +18,7 @@ public final class InactiveFence {
 
   private InactiveFence() {}
 
-  public static void assertDead(HandoffFence fence) {
+  public static void assertInactive(HandoffFence fence) {
     OperationResult<HandoffResult> dead = OperationResult.failure(Problem.NO_LIVE_INVOCATION);
     assertThat(fence.execute(untouchable(Connection.class), (tx, t) -> fail(), none()))
         .isEqualTo(dead);

@@ -1,6 +1,6 @@
 package dev.handofffence.handoff;
 
-import static dev.handofffence.handoff.InactiveFence.assertDead;
+import static dev.handofffence.handoff.InactiveFence.assertInactive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationToken;
@@ -15,23 +15,23 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /**
- * A fence lives while its invocation's executor runs. Outside of that it refuses with DUR120, and
- * not one statement reaches the server: the connection it is given is never even touched.
+ * A fence is valid only while its executor runs. Otherwise it refuses with DUR120 without using the
+ * connection.
  */
 class InvocationLifeTest extends HandoffFixture {
 
   @Test
-  void fence_isDeadAfterTheExecutorReturned_onEveryThread() throws Exception {
+  void fence_isInactiveAfterTheExecutorReturned_onEveryThread() throws Exception {
     HandoffFence retained = work.fence();
     work.finish();
 
-    assertDead(retained);
+    assertInactive(retained);
     ExecutorService other = Executors.newSingleThreadExecutor();
     try {
       other
           .submit(
               () -> {
-                assertDead(retained);
+                assertInactive(retained);
                 return true;
               })
           .get();
@@ -41,29 +41,29 @@ class InvocationLifeTest extends HandoffFixture {
   }
 
   @Test
-  void fence_isDeadAfterTheExecutorThrew() throws Exception {
+  void fence_isInactiveAfterTheExecutorThrew() throws Exception {
     work.finishAfter(
         () -> {
           throw new IllegalArgumentException("executor");
         });
 
-    assertDead(work.fence());
+    assertInactive(work.fence());
   }
 
   @Test
-  void fenceBorrowedFromAnEndedInvocation_isDead() throws Exception {
+  void fenceBorrowedFromAnEndedInvocation_isInactive() throws Exception {
     work.finish();
 
     assertInactiveInAnotherExecutor(work.fence());
   }
 
   @Test
-  void fenceBorrowedFromALiveInvocation_isDeadForTheBorrower() throws Exception {
+  void fenceBorrowedFromALiveInvocation_isInactiveForTheBorrower() throws Exception {
     assertInactiveInAnotherExecutor(work.fence());
   }
 
   private void assertInactiveInAnotherExecutor(HandoffFence fence) throws Exception {
-    FutureTask<Boolean> check = new FutureTask<>(() -> assertDead(fence), true);
+    FutureTask<Boolean> check = new FutureTask<>(() -> assertInactive(fence), true);
     PermittedWork.create(database).finishAfter(check);
     check.get();
   }
@@ -90,14 +90,14 @@ class InvocationLifeTest extends HandoffFixture {
   }
 
   /**
-   * No thread tells whose helper it is. So this is a limit that guarantees.md names: the fence
-   * still speaks for its own Work alone.
+   * A documented limitation: a helper thread cannot be attributed to an invocation. The fence still
+   * checks only its own job.
    */
   @Test
   void fenceLentToAHelperThreadOfAnotherInvocation_worksForItsOwnWork() throws Exception {
     FutureTask<HandoffResult> call =
         new FutureTask<>(
-            () -> Background.start(() -> hand((tx, token) -> true)).result().orElseThrow());
+            () -> Background.start(() -> callFence((tx, token) -> true)).result().orElseThrow());
 
     PermittedWork.create(database).finishAfter(call);
 

@@ -24,14 +24,14 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The backend dies, or the connection to it is lost or silent, at some point of a call. The caller
- * is told by the original error or by {@link HandoffCleanupException}, never by a result; and
- * nothing is left in the database.
+ * If the backend dies or the connection fails during a call, the caller gets the original error or
+ * a {@link HandoffCleanupException}, and nothing is persisted.
  */
 class KilledBackendTest extends HandoffFixture {
 
@@ -55,21 +55,21 @@ class KilledBackendTest extends HandoffFixture {
 
   @Test
   void killedWhileTheEntryWaits_isTheOriginalError() throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, Set.of(Row.WORK));
-      var call = Background.start(this::handWithoutReachingTheCallback);
-      rival.awaitBlocked(backend);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, Set.of(Row.WORK));
+      var call = Background.start(this::callFenceExpectingNoCallback);
+      competitor.awaitBlocked(backend);
       kill();
       assertConnectionLost(catchThrowable(call::result));
     }
   }
 
-  /** The callback has returned: all that is left to do is to restore the transaction. */
+  /** The failure is first observed after the callback returns. */
   @Test
   void killedDuringTheCallback_isACleanupExceptionAndNeverSuccess() {
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "killed");
                       kill();
@@ -84,7 +84,7 @@ class KilledBackendTest extends HandoffFixture {
     Throwable thrown =
         catchThrowable(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       kill();
                       return record(tx, "killed");
@@ -98,7 +98,7 @@ class KilledBackendTest extends HandoffFixture {
     IOException gaveUp = new IOException("gave up");
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       kill();
                       throw gaveUp;
@@ -110,10 +110,11 @@ class KilledBackendTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void killedDuringTheCleanup_isACleanupException(boolean answer) throws Exception {
+  void killedDuringTheCleanup_isACleanupException(boolean returnValue) throws Exception {
     try (WireFault cleanup =
-        proxy.hold(before(answer ? RELEASE_CALLBACK : "ROLLBACK TO SAVEPOINT durable_cb"))) {
-      var call = Background.start(() -> hand((tx, token) -> record(tx, "cleanup") && answer));
+        proxy.hold(before(returnValue ? RELEASE_CALLBACK : "ROLLBACK TO SAVEPOINT durable_cb"))) {
+      var call =
+          Background.start(() -> callFence((tx, token) -> record(tx, "cleanup") && returnValue));
       cleanup.awaitReached();
       kill();
       cleanup.release();
@@ -122,33 +123,38 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @Test
-  void answerOfTheCleanupLost_isACleanupException() {
+  void cleanupResponseLost_isACleanupException() {
     proxy.cut(after(RELEASE_OPERATION));
-    assertThatThrownBy(() -> hand((tx, token) -> record(tx, "lost")))
+    assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "lost")))
         .isExactlyInstanceOf(HandoffCleanupException.class);
   }
 
-  /** Five seconds are all that restoring the transaction may take, whatever the host has set. */
+  /** The cleanup timeout is five seconds regardless of the application's settings. */
   @Test
-  void serverSilentDuringTheLastChecks_isACleanupExceptionAfterFiveSeconds() throws Exception {
+  @Tag("slow")
+  void serverUnresponsiveDuringTheLastChecks_isACleanupExceptionAfterFiveSeconds()
+      throws Exception {
     long start = System.nanoTime();
-    assertEndsInSilence(after(RELEASE_OPERATION), () -> hand((tx, token) -> record(tx, "silent")));
+    assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> record(tx, "silent")));
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(4));
   }
 
   @Test
-  void serverSilentWhileTheCallbacksWritesAreUndone_isACleanupException() throws Exception {
-    assertEndsInSilence(after(RELEASE_OPERATION), () -> hand((tx, token) -> !record(tx, "silent")));
+  @Tag("slow")
+  void serverUnresponsiveWhileTheCallbacksWritesAreUndone_isACleanupException() throws Exception {
+    assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> !record(tx, "silent")));
   }
 
-  /** Cancel requests reach the server, but what they are to end never got there. */
+  /** Cancel requests reach the server, but the statement to cancel does not. */
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "INSERT INTO app.ledger"})
-  void serverSilentWhenTheTokenIsCancelled_isACleanupException(String statement) throws Exception {
+  @Tag("slow")
+  void serverUnresponsiveWhenTheTokenIsCanceled_isACleanupException(String statement)
+      throws Exception {
     CancellationSource source = new CancellationSource();
     try (WireFault silence = proxy.hold(before(sql -> sql.contains(statement)))) {
       var call =
-          Background.start(() -> hand((tx, token) -> record(tx, "canceled"), source.token()));
+          Background.start(() -> callFence((tx, token) -> record(tx, "canceled"), source.token()));
       silence.awaitReached();
       source.cancel();
       assertThatThrownBy(call::result)
@@ -158,8 +164,8 @@ class KilledBackendTest extends HandoffFixture {
     }
   }
 
-  /** The server never answers: only the fence can end the call. */
-  private void assertEndsInSilence(WirePoint point, Callable<?> call) throws Exception {
+  /** The server never responds, so the fence must time out. */
+  private void assertTimesOut(WirePoint point, Callable<?> call) throws Exception {
     try (WireFault silence = proxy.hold(point)) {
       assertThatThrownBy(Background.start(call)::result)
           .isExactlyInstanceOf(HandoffCleanupException.class);
@@ -171,10 +177,10 @@ class KilledBackendTest extends HandoffFixture {
   @ValueSource(strings = {"SAVEPOINT durable_op", "SAVEPOINT durable_cb"})
   void connectionCutDuringTheEntry_isTheOriginalError(String statement) {
     proxy.cut(before(statement));
-    assertConnectionLost(catchThrowable(this::handWithoutReachingTheCallback));
+    assertConnectionLost(catchThrowable(this::callFenceExpectingNoCallback));
   }
 
-  /** Ends the backend as an administrator does, and waits until it is gone with its locks. */
+  /** Terminates the backend and waits until its locks are released. */
   private void kill() {
     database.queryValue("SELECT pg_terminate_backend(" + backend + ", 300000)");
   }

@@ -17,15 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Which locks a handoff takes, in which order and strength, and that a refusal waits for none that
- * lies behind it. Seen from other connections.
- */
+/** Observes the order and mode of a handoff's locks from other connections. */
 class LockOrderTest extends HandoffFixture {
 
   private final ExecutorService helper = Executors.newSingleThreadExecutor();
 
-  /** So that the store row can contradict itself, which its constraint rules out. */
+  /** Allows tests to write inconsistent schema versions. */
   @BeforeAll
   void dropTheConstraint() {
     database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
@@ -38,64 +35,64 @@ class LockOrderTest extends HandoffFixture {
 
   @Test
   void epoch_isTheFirstLock() throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.holdEpoch();
-      Future<HandoffResult> waiting = handOnTheHelper(rival);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.holdEpoch();
+      Future<HandoffResult> waiting = callFenceInBackground(competitor);
 
       assertThat(locks.scopeIsLocked(work)).isFalse();
       assertThat(locks.lockedRowsOf(work)).isEmpty();
-      assertGoesOnAfter(rival, waiting);
+      assertContinuesAfter(competitor, waiting);
     }
   }
 
   @Test
   void scope_isLockedAfterTheEpochAndBeforeAnyRow() throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.holdScope(work);
-      Future<HandoffResult> waiting = handOnTheHelper(rival);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.holdScope(work);
+      Future<HandoffResult> waiting = callFenceInBackground(competitor);
 
       assertThat(locks.epochIsLocked()).isTrue();
       assertThat(locks.lockedRowsOf(work)).isEmpty();
-      assertGoesOnAfter(rival, waiting);
+      assertContinuesAfter(competitor, waiting);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void row_isLockedAfterThoseBeforeItAndBeforeThoseBehindIt(Row row) throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, Set.of(row));
-      Future<HandoffResult> waiting = handOnTheHelper(rival);
+  void row_isLockedInOrder(Row row) throws Exception {
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, Set.of(row));
+      Future<HandoffResult> waiting = callFenceInBackground(competitor);
 
       assertThat(locks.epochIsLocked()).isTrue();
       assertThat(locks.scopeIsLocked(work)).isTrue();
       assertThat(locks.lockedRowsOf(work)).isEqualTo(EnumSet.range(Row.WORK, row));
-      assertGoesOnAfter(rival, waiting);
+      assertContinuesAfter(competitor, waiting);
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void refusal_neitherWaitsForNorLocksWhatLiesBehindIt(WrongFact fact) throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      if (fact.stage() == WrongFact.Stage.STORE) {
-        rival.holdScope(work);
+  void refusal_neitherWaitsForNorLocksLaterRows(RefusalCause cause) throws Exception {
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      if (cause.stage() == RefusalCause.Stage.STORE) {
+        competitor.holdScope(work);
       }
-      rival.hold(work, behind(fact.stage()));
-      fact.apply(database, work);
+      competitor.hold(work, behind(cause.stage()));
+      cause.apply(database, work);
 
-      // A wait would end in 55P03 instead.
-      assertThat(handWithoutReachingTheCallback())
-          .isEqualTo(OperationResult.failure(fact.problem()));
+      // A lock wait would fail with SQLSTATE 55P03.
+      assertThat(callFenceExpectingNoCallback())
+          .isEqualTo(OperationResult.failure(cause.problem()));
     } finally {
-      WrongFact.repair(database);
+      RefusalCause.repair(database);
     }
     assertNothingLocked();
   }
 
   @Test
   void openHandoff_letsTheLeaseBeRenewedAndForeignKeysBeChecked() throws Exception {
-    hand((tx, token) -> true);
+    callFence((tx, token) -> true);
 
     String key = work.key();
     assertThat(locks.mayLock("durable.dispatch", key, "FOR NO KEY UPDATE")).isTrue();
@@ -105,8 +102,8 @@ class LockOrderTest extends HandoffFixture {
   }
 
   @Test
-  void openHandoff_keepsEverybodyFromChangingOrRemovingItsFacts() throws Exception {
-    hand((tx, token) -> true);
+  void openHandoff_blocksChangesToItsRows() throws Exception {
+    callFence((tx, token) -> true);
 
     String key = work.key();
     assertThat(locks.mayLock("durable.work", key, "FOR NO KEY UPDATE")).isFalse();
@@ -114,7 +111,7 @@ class LockOrderTest extends HandoffFixture {
     assertThat(locks.mayLock("durable.dispatch", key, "FOR UPDATE")).isFalse();
   }
 
-  private static Set<Row> behind(WrongFact.Stage stage) {
+  private static Set<Row> behind(RefusalCause.Stage stage) {
     return switch (stage) {
       case STORE, SCOPE -> EnumSet.allOf(Row.class);
       case WORK -> EnumSet.of(Row.DISPATCH, Row.PERMIT);
@@ -123,17 +120,19 @@ class LockOrderTest extends HandoffFixture {
     };
   }
 
-  private Future<HandoffResult> handOnTheHelper(CompetingTransaction rival) throws Exception {
+  private Future<HandoffResult> callFenceInBackground(CompetingTransaction competitor)
+      throws Exception {
     int backend = caller.backend();
     caller.commit();
-    Future<HandoffResult> waiting = helper.submit(() -> hand((tx, token) -> true).orElseThrow());
-    rival.awaitBlocked(backend);
+    Future<HandoffResult> waiting =
+        helper.submit(() -> callFence((tx, token) -> true).orElseThrow());
+    competitor.awaitBlocked(backend);
     return waiting;
   }
 
-  private static void assertGoesOnAfter(CompetingTransaction rival, Future<HandoffResult> waiting)
-      throws Exception {
-    rival.commit();
+  private static void assertContinuesAfter(
+      CompetingTransaction competitor, Future<HandoffResult> waiting) throws Exception {
+    competitor.commit();
     assertThat(waiting.get().handoffPrepared()).isTrue();
   }
 }

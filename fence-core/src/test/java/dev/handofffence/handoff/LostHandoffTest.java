@@ -18,12 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The server crashes before it has flushed what a handoff did. After that PostgreSQL gives the ids
- * of the lost transactions to others, which commit: their word does not count for the handoff.
+ * After a crash, PostgreSQL reuses the ids of unflushed transactions. A commit under a reused id
+ * must not count as the commit of the lost handoff.
  */
+@Tag("slow")
 class LostHandoffTest {
 
   private static final int HANDOFFS = 10;
@@ -53,47 +55,47 @@ class LostHandoffTest {
 
   @Test
   void lostHandoff_isNeverCommitted_andACommittedOneAlwaysIs() throws Exception {
-    int takenOver = 0;
+    int reusedIds = 0;
     flushOnlyAtCommit();
     WorkQueue queue = WorkQueue.of(database.runtime());
-    List<PermittedWork> works = new ArrayList<>();
+    List<PermittedWork> jobs = new ArrayList<>();
     for (int i = 0; i < 2 * HANDOFFS * CRASHES; i++) {
-      works.add(PermittedWork.create(database, queue));
+      jobs.add(PermittedWork.create(database, queue));
     }
     for (int crash = 0; crash < CRASHES; crash++) {
-      List<Prepared> committed = handOff(take(works), true);
-      List<Prepared> lost = handOff(take(works), false);
+      List<Prepared> committed = handOff(take(jobs), true);
+      List<Prepared> lost = handOff(take(jobs), false);
       server.restart();
-      commitAsStrangers(4 * HANDOFFS);
+      commitUnrelated(4 * HANDOFFS);
 
       assertThat(committed).allSatisfy(Prepared::requireCommitted);
       for (Prepared handoff : lost) {
         assertThatThrownBy(handoff::requireCommitted)
             .isInstanceOf(HandoffNotCommittedException.class);
-        takenOver += status(handoff).equals("committed") ? 1 : 0;
+        reusedIds += status(handoff).equals("committed") ? 1 : 0;
       }
     }
-    assertThat(takenOver).as("lost ids with which strangers committed").isPositive();
+    assertThat(reusedIds).as("lost ids with which strangers committed").isPositive();
   }
 
-  private static List<PermittedWork> take(List<PermittedWork> works) {
-    List<PermittedWork> next = works.subList(0, HANDOFFS);
+  private static List<PermittedWork> take(List<PermittedWork> jobs) {
+    List<PermittedWork> next = jobs.subList(0, HANDOFFS);
     List<PermittedWork> taken = List.copyOf(next);
     next.clear();
     return taken;
   }
 
-  /** Otherwise the server writes what is open to its log five times a second. */
+  /** By default, the WAL writer flushes every 200 ms. */
   private static void flushOnlyAtCommit() throws SQLException {
-    strangers("ALTER SYSTEM SET wal_writer_delay = '10s'", 1);
-    strangers("SELECT pg_reload_conf()", 1);
+    executeUnrelated("ALTER SYSTEM SET wal_writer_delay = '10s'", 1);
+    executeUnrelated("SELECT pg_reload_conf()", 1);
   }
 
-  /** Hands off once for each Work; the transactions that are not committed stay open. */
-  private static List<Prepared> handOff(List<PermittedWork> works, boolean commits)
+  /** Runs one handoff per job. Uncommitted transactions stay open. */
+  private static List<Prepared> handOff(List<PermittedWork> jobs, boolean commits)
       throws Exception {
     List<Prepared> ids = new ArrayList<>();
-    for (PermittedWork work : works) {
+    for (PermittedWork work : jobs) {
       CallerSession caller = CallerSession.open(database);
       HandoffResult result =
           work.handOff(
@@ -110,13 +112,13 @@ class LostHandoffTest {
     return ids;
   }
 
-  private static void commitAsStrangers(int transactions) throws SQLException {
-    strangers("INSERT INTO app.marker VALUES ('a stranger')", transactions);
+  private static void commitUnrelated(int transactions) throws SQLException {
+    executeUnrelated("INSERT INTO app.marker VALUES ('a stranger')", transactions);
   }
 
-  private static void strangers(String sql, int times) throws SQLException {
-    try (Connection stranger = database.superuser().getConnection();
-        var statement = stranger.createStatement()) {
+  private static void executeUnrelated(String sql, int times) throws SQLException {
+    try (Connection unrelated = database.superuser().getConnection();
+        var statement = unrelated.createStatement()) {
       for (int i = 0; i < times; i++) {
         statement.execute(sql);
       }
@@ -124,8 +126,8 @@ class LostHandoffTest {
   }
 
   private static String status(Prepared handoff) throws SQLException {
-    try (CallerSession stranger = CallerSession.open(database.superuser())) {
-      return stranger.queryValue("SELECT pg_xact_status('" + handoff.transactionId() + "'::xid8)");
+    try (CallerSession unrelated = CallerSession.open(database.superuser())) {
+      return unrelated.queryValue("SELECT pg_xact_status('" + handoff.transactionId() + "'::xid8)");
     }
   }
 }

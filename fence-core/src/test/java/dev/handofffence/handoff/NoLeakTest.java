@@ -27,20 +27,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What the fence says can be shown and logged as it is: no identifier, connection, SQL or text of
- * the server. The server's own exception stays reachable as the cause, for those who may see it.
+ * The fence's messages contain no identifiers, connection details, SQL or server text. The server's
+ * exception remains available as the cause.
  */
 class NoLeakTest extends HandoffFixture {
 
-  /** Every kind of exception that the fence makes itself. */
   enum Failing {
     ENTRY_TIMES_OUT(DataAccessException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
         test.caller.execute("SET lock_timeout = '5ms'");
-        try (CompetingTransaction rival = CompetingTransaction.open(test.database)) {
-          rival.hold(test.work, EnumSet.allOf(Row.class));
-          test.handWithoutReachingTheCallback();
+        try (CompetingTransaction competitor = CompetingTransaction.open(test.database)) {
+          competitor.hold(test.work, EnumSet.allOf(Row.class));
+          test.callFenceExpectingNoCallback();
         }
       }
     },
@@ -49,7 +48,7 @@ class NoLeakTest extends HandoffFixture {
       void call(NoLeakTest test) throws Exception {
         test.database.execute("REVOKE SELECT ON durable.permit FROM " + DurableDatabase.RUNTIME);
         try {
-          test.handWithoutReachingTheCallback();
+          test.callFenceExpectingNoCallback();
         } finally {
           test.database.execute("GRANT SELECT ON durable.permit TO " + DurableDatabase.RUNTIME);
         }
@@ -58,14 +57,14 @@ class NoLeakTest extends HandoffFixture {
     BACKEND_IS_KILLED(HandoffCleanupException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand((tx, token) -> test.kill(test.caller.backend()));
+        test.callFence((tx, token) -> test.kill(test.caller.backend()));
       }
     },
     ISOLATION_IS_WRONG(FenceException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
         test.caller.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
-        test.handWithoutReachingTheCallback();
+        test.callFenceExpectingNoCallback();
       }
     },
     ENDPOINT_IS_WRONG(FenceException.class) {
@@ -80,42 +79,42 @@ class NoLeakTest extends HandoffFixture {
     ERROR_IS_SWALLOWED(HandoffViolationException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand((tx, token) -> catchThrowable(() -> execute(tx, "SELECT 1/0")) != null);
+        test.callFence((tx, token) -> catchThrowable(() -> execute(tx, "SELECT 1/0")) != null);
       }
     },
     SCOPE_IS_CHANGED(HandoffViolationException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand((tx, token) -> execute(tx, "SET durable.scopes = '{7}'"));
+        test.callFence((tx, token) -> execute(tx, "SET durable.scopes = '{7}'"));
       }
     },
     TRANSACTION_IS_ENDED(HandoffCleanupException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand((tx, token) -> execute(tx, "COMMIT"));
+        test.callFence((tx, token) -> execute(tx, "COMMIT"));
       }
     },
     SAVEPOINT_IS_GONE(HandoffCleanupException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand((tx, token) -> execute(tx, "RELEASE SAVEPOINT durable_op"));
+        test.callFence((tx, token) -> execute(tx, "RELEASE SAVEPOINT durable_op"));
       }
     },
     CLEANUP_OF_A_THROW_FAILS(IOException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.hand(
+        test.callFence(
             (tx, token) -> {
               execute(tx, "COMMIT");
               throw new IOException("the callback's own");
             });
       }
     },
-    TOKEN_IS_CANCELLED(CancellationException.class) {
+    TOKEN_IS_CANCELED(CancellationException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
         CancellationSource source = new CancellationSource();
-        test.hand(
+        test.callFence(
             (tx, token) -> {
               source.cancel();
               return execute(tx, "SELECT 1/0");
@@ -173,8 +172,8 @@ class NoLeakTest extends HandoffFixture {
         .isSuccess();
   }
 
-  private void assertNothingLeaks(String said) {
-    assertThat(said)
+  private void assertNothingLeaks(String message) {
+    assertThat(message)
         .doesNotContain(
             work.scopeId(),
             work.id().toString(),

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Of several wrong facts the first of protocol section 7 is the one that is reported. */
+/** If several refusals apply, the first in protocol section 6 is returned. */
 class RefusalOrderTest extends HandoffFixture {
 
-  /** So that the store row can contradict itself, which its constraint rules out. */
+  /** Allows tests to write inconsistent schema versions. */
   @BeforeAll
   void dropTheConstraint() {
     database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
@@ -27,26 +27,26 @@ class RefusalOrderTest extends HandoffFixture {
 
   @AfterEach
   void repair() {
-    WrongFact.repair(database);
+    RefusalCause.repair(database);
   }
 
   @ParameterizedTest
   @EnumSource
-  void wrongFact_isRefusedWithItsCode(WrongFact fact) throws Exception {
-    fact.apply(database, work);
+  void cause_isRefusedWithItsCode(RefusalCause cause) throws Exception {
+    cause.apply(database, work);
 
-    assertThat(handWithoutReachingTheCallback()).isEqualTo(OperationResult.failure(fact.problem()));
-    WrongFact.repair(database);
+    assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(cause.problem()));
+    RefusalCause.repair(database);
     assertNothingLocked();
     assertSavepointsReleased();
   }
 
   @ParameterizedTest
   @EnumSource
-  void wrongFact_winsOverEveryLaterOne(WrongFact first) throws Exception {
-    EnumSet<WrongFact> later = EnumSet.range(first, WrongFact.DEADLINE_PASSED);
+  void cause_winsOverEveryLaterOne(RefusalCause first) throws Exception {
+    EnumSet<RefusalCause> later = EnumSet.range(first, RefusalCause.DEADLINE_PASSED);
     later.remove(first);
-    for (WrongFact second : later) {
+    for (RefusalCause second : later) {
       assertFirstWins(first, second);
     }
   }
@@ -73,17 +73,17 @@ class RefusalOrderTest extends HandoffFixture {
     }
   }
 
-  private void assertFirstWins(WrongFact first, WrongFact later) throws Exception {
+  private void assertFirstWins(RefusalCause first, RefusalCause later) throws Exception {
     PermittedWork wrongTwice = PermittedWork.create(database);
     later.apply(database, wrongTwice);
     first.apply(database, wrongTwice);
     work = wrongTwice;
 
-    assertThat(handWithoutReachingTheCallback())
+    assertThat(callFenceExpectingNoCallback())
         .as("%s and %s", first, later)
         .isEqualTo(OperationResult.failure(first.problem()));
     caller.connection().rollback();
-    WrongFact.repair(database);
+    RefusalCause.repair(database);
     finishJobs();
   }
 }

@@ -10,10 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The role that applications use can do what a handoff needs, and cannot step around it, not even
- * from inside a callback, where the Work's scope is set.
- */
+/** The runtime role can perform a handoff but cannot bypass it, even from inside a callback. */
 class RestrictedRoleTest extends HandoffFixture {
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -37,7 +34,7 @@ class RestrictedRoleTest extends HandoffFixture {
         "SET SESSION AUTHORIZATION fence_it_owner"
       })
   void callback_isDenied(String sql) {
-    assertThatThrownBy(() -> hand((tx, token) -> run(sql)))
+    assertThatThrownBy(() -> callFence((tx, token) -> run(sql)))
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(INSUFFICIENT_PRIVILEGE));
   }
@@ -61,7 +58,7 @@ class RestrictedRoleTest extends HandoffFixture {
   void callback_cannotWriteIntoAnotherScope() {
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) ->
                         run(
                             "INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no,"

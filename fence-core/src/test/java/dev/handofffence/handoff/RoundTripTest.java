@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the fence costs, counted on the wire. */
+/** Counts the fence's round trips on the wire. */
 class RoundTripTest extends HandoffFixture {
 
   private WireProxy proxy;
@@ -59,9 +59,7 @@ class RoundTripTest extends HandoffFixture {
     assertTwoRoundTrips(option);
   }
 
-  /**
-   * Drivers before 42.7.10 are refused with it; the rail pgjdbc, which has one, leaves this out.
-   */
+  /** Tagged so that runs with a driver older than 42.7.10 can exclude it. */
   @Tag("autosave")
   @ParameterizedTest
   @ValueSource(strings = {"autosave=always", "autosave=conservative"})
@@ -101,7 +99,7 @@ class RoundTripTest extends HandoffFixture {
     }
   }
 
-  /** Only a check that fails costs more: the session is looked at, then restored. */
+  /** A failed final check adds one round trip to read the session and one to restore it. */
   @Test
   void refusalAfterTheCallback_takesFourRoundTrips() throws Exception {
     try (CallerSession session = session()) {
@@ -132,11 +130,13 @@ class RoundTripTest extends HandoffFixture {
     }
   }
 
-  /** The transaction is begun before: what the driver sends for that is the caller's. */
-  private WireCount call(CallerSession session, boolean answer) throws Exception {
+  /** Begins the transaction first, so that BEGIN is not counted. */
+  private WireCount call(CallerSession session, boolean returnValue) throws Exception {
     session.execute("SELECT 1");
     return proxy.count(
-        () -> work.handOff(session.connection(), (tx, token) -> answer, CancellationToken.none()));
+        () ->
+            work.handOff(
+                session.connection(), (tx, token) -> returnValue, CancellationToken.none()));
   }
 
   private WireCount callWithListener(CallerSession session) throws Exception {

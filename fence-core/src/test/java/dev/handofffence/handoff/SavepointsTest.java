@@ -20,39 +20,37 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/**
- * The savepoints of a call and those of the caller, set by hand, by jOOQ or by Spring, leave each
- * other alone.
- */
+/** The fence's savepoints do not interfere with those of SQL, jOOQ or Spring callers. */
 class SavepointsTest extends HandoffFixture {
 
   private static final String FAILURE = "rolled back on purpose";
 
   @ParameterizedTest
   @EnumSource
-  void callersSavepoint_survivesEveryEnding(Ending ending) throws Exception {
-    assertCallersSavepointSurvives(ending, "mine");
+  void callersSavepoint_survivesEveryOutcome(CallOutcome outcome) throws Exception {
+    assertCallersSavepointSurvives(outcome, "mine");
   }
 
   @ParameterizedTest
   @EnumSource
-  void callersSavepointOfTheFencesName_survivesEveryEnding(Ending ending) throws Exception {
-    assertCallersSavepointSurvives(ending, "durable_op");
+  void callersSavepointOfTheFencesName_survivesEveryOutcome(CallOutcome outcome) throws Exception {
+    assertCallersSavepointSurvives(outcome, "durable_op");
   }
 
-  /** What was written before it stays; what was written after it, the handoff included, goes. */
-  private void assertCallersSavepointSurvives(Ending ending, String savepoint) throws Exception {
-    String operation = savepoint + " " + ending;
+  /** Rolling back keeps earlier writes and discards later ones, including the handoff. */
+  private void assertCallersSavepointSurvives(CallOutcome outcome, String savepoint)
+      throws Exception {
+    String operation = savepoint + " " + outcome;
     mark(caller.connection(), "before " + operation);
     caller.execute("SAVEPOINT " + savepoint);
     mark(caller.connection(), "after " + operation);
 
-    ending.reach(database, work, caller.connection(), operation);
+    outcome.produce(database, work, caller.connection(), operation);
 
     assertThat(
             caller.queryValue(
                 "SELECT count(*) FROM app.ledger WHERE operation = '" + operation + "'"))
-        .isEqualTo(ending.keepsWrites() ? "1" : "0");
+        .isEqualTo(outcome.keepsWrites() ? "1" : "0");
     caller.execute("ROLLBACK TO SAVEPOINT " + savepoint);
     caller.execute("RELEASE SAVEPOINT " + savepoint);
     caller.commit();
@@ -63,7 +61,7 @@ class SavepointsTest extends HandoffFixture {
 
   @Test
   void savepointsOfTheCallback_areItsOwn() throws Exception {
-    hand(
+    callFence(
         (tx, token) -> {
           record(tx, "kept by the callback");
           caller.execute("SAVEPOINT step");
@@ -81,7 +79,7 @@ class SavepointsTest extends HandoffFixture {
     jooq()
         .transaction(
             outer ->
-                hand(
+                callFence(
                     outer,
                     transaction -> {
                       record(transaction, "jooq outer");
@@ -107,13 +105,13 @@ class SavepointsTest extends HandoffFixture {
                           .dsl()
                           .transaction(
                               inner -> {
-                                hand(inner, transaction -> record(transaction, "jooq within"));
+                                callFence(inner, transaction -> record(transaction, "jooq within"));
                                 throw new IllegalStateException(FAILURE);
                               }));
               outer
                   .dsl()
                   .transaction(
-                      inner -> hand(inner, transaction -> record(transaction, "jooq nested")));
+                      inner -> callFence(inner, transaction -> record(transaction, "jooq nested")));
             });
     assertThat(application.isRecorded("jooq around")).isTrue();
     assertThat(application.isRecorded("jooq within")).isFalse();
@@ -125,7 +123,7 @@ class SavepointsTest extends HandoffFixture {
     Spring spring = new Spring();
     spring.required.executeWithoutResult(
         status ->
-            spring.hand(
+            spring.callFence(
                 () -> {
                   spring.record("spring outer");
                   assertRolledBack(
@@ -149,23 +147,22 @@ class SavepointsTest extends HandoffFixture {
               () ->
                   spring.nested.executeWithoutResult(
                       nested -> {
-                        spring.hand(() -> spring.record("spring within"));
+                        spring.callFence(() -> spring.record("spring within"));
                         throw new IllegalStateException(FAILURE);
                       }));
           spring.nested.executeWithoutResult(
-              nested -> spring.hand(() -> spring.record("spring nested")));
+              nested -> spring.callFence(() -> spring.record("spring nested")));
         });
     assertThat(application.isRecorded("spring around")).isTrue();
     assertThat(application.isRecorded("spring within")).isFalse();
     assertThat(application.isRecorded("spring nested")).isTrue();
   }
 
-  /** A callback that works with jOOQ. */
   private interface JooqStep {
     boolean run(Configuration transaction) throws Exception;
   }
 
-  private void hand(Configuration transaction, JooqStep step) throws Exception {
+  private void callFence(Configuration transaction, JooqStep step) throws Exception {
     work.run(
             fence ->
                 fence.execute(transaction, (tx, token) -> step.run(tx), CancellationToken.none()))
@@ -208,7 +205,7 @@ class SavepointsTest extends HandoffFixture {
     }
 
     /** Hands off on the connection that Spring has bound to this thread. */
-    void hand(Runnable step) {
+    void callFence(Runnable step) {
       Connection bound = DataSourceUtils.getConnection(source);
       try {
         work.handOff(

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The fence lends its Work's scope to the callback and gives the caller its own back, however the
- * call ends: a connection goes back to its pool without another tenant's scope on it.
+ * The fence sets the job's scope for the callback and always restores the caller's, so no scope
+ * leaks into a connection pool.
  */
 class ScopeRestorationTest extends HandoffFixture {
 
-  /** What the caller had set before the call. */
+  /** The caller's scope setting before the call. */
   enum Prior {
     NONE("SELECT 1", "", ""),
     EMPTY("SET LOCAL durable.scopes = ''", "", ""),
@@ -43,15 +43,15 @@ class ScopeRestorationTest extends HandoffFixture {
 
   static Stream<Arguments> priorsAndEndings() {
     return Stream.of(Prior.values())
-        .flatMap(prior -> Stream.of(Ending.values()).map(end -> Arguments.of(prior, end)));
+        .flatMap(prior -> Stream.of(CallOutcome.values()).map(end -> Arguments.of(prior, end)));
   }
 
   @ParameterizedTest
   @MethodSource("priorsAndEndings")
-  void scope_isTheCallersAgain(Prior prior, Ending ending) throws Exception {
+  void scope_isRestored(Prior prior, CallOutcome outcome) throws Exception {
     caller.execute(prior.sql);
 
-    ending.reach(database, work, caller.connection(), prior + " " + ending);
+    outcome.produce(database, work, caller.connection(), prior + " " + outcome);
 
     assertThat(caller.scopes()).isEqualTo(prior.scope);
     caller.commit();
@@ -60,14 +60,15 @@ class ScopeRestorationTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void pooledConnectionReusedThreeTimes_neverCarriesAScopeOver(Ending ending) throws Exception {
+  void pooledConnectionReusedThreeTimes_neverCarriesAScopeOver(CallOutcome outcome)
+      throws Exception {
     Set<Integer> backends = new HashSet<>();
     try (HikariDataSource pool = poolOfOne()) {
       for (int use = 1; use <= 3; use++) {
         try (CallerSession pooled = CallerSession.open(pool)) {
           assertThat(pooled.scopes()).isEmpty();
-          ending.reach(
-              database, PermittedWork.create(database), pooled.connection(), ending + " " + use);
+          outcome.produce(
+              database, PermittedWork.create(database), pooled.connection(), outcome + " " + use);
           assertThat(pooled.scopes()).isEmpty();
           pooled.commit();
           backends.add(pooled.backend());
@@ -77,10 +78,10 @@ class ScopeRestorationTest extends HandoffFixture {
     assertThat(backends).hasSize(1);
   }
 
-  /** It is the value that the fence has set, so nothing tells it from the fence's own. */
+  /** This change is undetectable because the fence has set the same value. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callbackThatSetsTheWorksScopeForTheSession_doesNotLeaveItThere(boolean commits)
+  void callbackThatSetsTheJobsScopeForTheSession_doesNotLeaveItThere(boolean commits)
       throws Exception {
     for (Prior prior : new Prior[] {Prior.NONE, Prior.EMPTY}) {
       caller.execute(prior.sql);
@@ -100,15 +101,15 @@ class ScopeRestorationTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void scope_isTheSessionsAgainAfterTheCallersRollback(Ending ending) throws Exception {
+  void scope_isRestoredAfterTheCallersRollback(CallOutcome outcome) throws Exception {
     for (Prior prior : Prior.values()) {
       caller.execute(prior.sql);
       caller.commit();
-      ending.reach(
+      outcome.produce(
           database,
           PermittedWork.create(database),
           caller.connection(),
-          "rollback " + prior + " " + ending);
+          "rollback " + prior + " " + outcome);
       caller.connection().rollback();
       assertThat(caller.scopes()).isEqualTo(prior.scopeAfterCommit);
       caller.commit();
@@ -116,7 +117,7 @@ class ScopeRestorationTest extends HandoffFixture {
   }
 
   @Test
-  void scope_isTheWorksDuringTheCallback() throws Exception {
+  void scope_isTheJobsDuringTheCallback() throws Exception {
     caller.execute(Prior.OTHER.sql);
     work.handOff(
         caller.connection(),

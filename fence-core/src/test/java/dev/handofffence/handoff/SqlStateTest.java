@@ -22,14 +22,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An error of PostgreSQL is not a refusal: it comes out as itself, SQLSTATE intact, and leaves a
- * usable transaction with the caller's scope and earlier writes.
+ * A PostgreSQL error is thrown with its SQLSTATE and never becomes a refusal. The transaction stays
+ * usable and keeps its scope and earlier writes.
  */
 class SqlStateTest extends HandoffFixture {
 
   private static final String RAISE = "SET LOCAL app.raise = '%s'";
 
-  /** Lets a session have the fence's reads of a table fail with an SQLSTATE of its choice. */
+  /** Installs policies that make the fence's queries fail with a chosen SQLSTATE. */
   @BeforeAll
   void letReadsFail() {
     database.execute(
@@ -49,25 +49,25 @@ class SqlStateTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"42501", "40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
-  void errorOfTheEntry_comesOutAsItself(String state) throws Exception {
+  void errorOfTheEntry_keepsItsSqlState(String state) throws Exception {
     mark(caller.connection(), "entry " + state);
     caller.execute(RAISE.formatted(state));
 
-    assertFails(state, this::handWithoutReachingTheCallback);
+    assertFails(state, this::callFenceExpectingNoCallback);
     assertNothingLocked();
     assertUsable("entry " + state);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
-  void errorOfTheFinalCheck_comesOutAsItself(String state) throws Exception {
+  void errorOfTheFinalCheck_keepsItsSqlState(String state) throws Exception {
     mark(caller.connection(), "exit " + state);
     caller.execute("SET LOCAL app.raise = ''");
 
     assertFails(
         state,
         () ->
-            hand(
+            callFence(
                 (tx, token) -> {
                   caller.execute(RAISE.formatted(state));
                   return record(tx, "exit " + state);
@@ -84,7 +84,7 @@ class SqlStateTest extends HandoffFixture {
 
     assertThatThrownBy(
             () ->
-                hand(
+                callFence(
                     (tx, token) -> {
                       record(tx, "callback " + state);
                       caller.execute(RAISE.formatted(state));
@@ -100,20 +100,20 @@ class SqlStateTest extends HandoffFixture {
   @Test
   void lockTimeout_is55P03() throws Exception {
     caller.execute("SET lock_timeout = '10ms'");
-    assertFailsWhileARivalHoldsTheRows("55P03");
+    assertFailsWhileRowsAreLocked("55P03");
   }
 
-  /** The caller's token is there and not cancelled: the server's cancel stays what it is. */
+  /** The token is not canceled, so the timeout must not become a CancellationException. */
   @Test
   void statementTimeout_is57014AndNotACancellation() throws Exception {
     caller.execute("SET statement_timeout = '3s'");
-    assertFailsWhileARivalHoldsTheRows("57014");
+    assertFailsWhileRowsAreLocked("57014");
   }
 
   @Test
   void missingGrant_is42501() throws Exception {
     mark(caller.connection(), "grant");
-    withoutGrant(() -> assertFails("42501", this::handWithoutReachingTheCallback));
+    withoutGrant(() -> assertFails("42501", this::callFenceExpectingNoCallback));
     assertNothingLocked();
     assertUsable("grant");
   }
@@ -126,7 +126,7 @@ class SqlStateTest extends HandoffFixture {
             assertFails(
                 "42501",
                 () ->
-                    hand(
+                    callFence(
                         (tx, token) -> {
                           revoke.run();
                           return record(tx, "revoked");
@@ -134,12 +134,12 @@ class SqlStateTest extends HandoffFixture {
     assertUsable("revoked");
   }
 
-  private void assertFailsWhileARivalHoldsTheRows(String state) throws Exception {
+  private void assertFailsWhileRowsAreLocked(String state) throws Exception {
     mark(caller.connection(), "waited " + state);
     caller.commit();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.hold(work, EnumSet.allOf(Row.class));
-      assertFails(state, () -> hand((tx, token) -> true, new CancellationSource().token()));
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.hold(work, EnumSet.allOf(Row.class));
+      assertFails(state, () -> callFence((tx, token) -> true, new CancellationSource().token()));
     }
     assertNothingLocked();
     assertUsable("waited " + state);
@@ -182,7 +182,7 @@ class SqlStateTest extends HandoffFixture {
         .hasNoSuppressedExceptions();
   }
 
-  /** Also the end of the test's transaction. */
+  /** Also commits the caller's transaction. */
   private void assertUsable(String operation) throws SQLException {
     assertThat(caller.scopes()).isEmpty();
     assertSavepointsReleased();

@@ -12,9 +12,7 @@ import dev.handofffence.fixture.CallerSession;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-/**
- * What became of a handoff's transaction, and that nothing but COMMITTED lets an effect through.
- */
+/** {@code requireCommitted} returns only if the handoff has committed. */
 class TransactionOutcomesTest extends HandoffFixture {
 
   @Test
@@ -50,10 +48,9 @@ class TransactionOutcomesTest extends HandoffFixture {
     assertThat(outcomeOf(handoff)).isEqualTo(TransactionOutcome.ABORTED);
   }
 
-  /** As a nested transaction of jOOQ or Spring does when it fails. */
+  /** This happens when a nested jOOQ or Spring transaction fails. */
   @Test
-  void handoffThatTheCallersSavepointTookBack_isAbortedAlthoughTheTransactionCommits()
-      throws Exception {
+  void handoffRolledBackToASavepoint_isAbortedAlthoughTheTransactionCommits() throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       session.execute("SAVEPOINT nested");
       HandoffResult handoff = prepare(session, "taken back");

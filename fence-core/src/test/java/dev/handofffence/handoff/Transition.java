@@ -6,12 +6,9 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import java.sql.SQLException;
 
-/**
- * Transitions that take the effect away from a claim, as the protocol prescribes them: every lock
- * in the global order, by the role that may, in a transaction of their own.
- */
+/** Transitions that revoke a claim, in plain SQL with the protocol's lock order and roles. */
 enum Transition {
-  /** An operator disables the scope, and its Work is suspended. */
+  /** An operator disables the scope, and its job is suspended. */
   SCOPE_DISABLED(
       Problem.SCOPE_DISABLED,
       """
@@ -24,7 +21,7 @@ enum Transition {
       UPDATE durable.permit SET state = 'unresolved', settled_at = clock_timestamp() WHERE %1$s
       """),
 
-  /** An operator cancels the Work: while it is leased, that is a recorded wish. */
+  /** An operator requests cancellation of the leased job. */
   CANCELLATION_REQUESTED(
       Problem.CANCELLATION_REQUESTED,
       """
@@ -34,7 +31,7 @@ enum Transition {
           WHERE %1$s
       """),
 
-  /** Another worker takes the Work over after its lease. */
+  /** Another worker claims the job after its lease expires. */
   RECLAIMED(
       Problem.CLAIM_LOST,
       """
@@ -44,7 +41,7 @@ enum Transition {
           lease_expires_at = clock_timestamp() + interval '1 minute' WHERE %1$s
       """),
 
-  /** The worker completes the Work while its executor has left a transaction open. */
+  /** The worker completes the job while its executor has left a transaction open. */
   COMPLETED(
       Problem.WORK_TERMINAL,
       """
@@ -61,18 +58,17 @@ enum Transition {
     this.sql = sql;
   }
 
-  /** Returns what a handoff of the claim is told afterwards. */
+  /** Returns the refusal that a later handoff gets. */
   Problem refusal() {
     return refusal;
   }
 
-  /** Opens a session of the role that carries it out. */
   CallerSession session(DurableDatabase database) throws SQLException {
     return CallerSession.open(
         this == RECLAIMED || this == COMPLETED ? database.runtime() : database.operator());
   }
 
-  /** Carries it out, in a transaction that stays open. */
+  /** Performs the transition without committing. */
   void perform(CallerSession session, PermittedWork work) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '"

@@ -34,8 +34,7 @@ import org.postgresql.PGConnection;
 import org.postgresql.jdbc.AutoSave;
 
 /**
- * What a fence cannot work with is refused by a fixed code, with no lock taken and the caller's
- * transaction as it was.
+ * Unsupported usage fails with a fixed code, takes no lock and leaves the transaction unchanged.
  */
 class UsageErrorTest extends HandoffFixture {
 
@@ -70,20 +69,20 @@ class UsageErrorTest extends HandoffFixture {
   @Test
   void autocommit_isRefused() throws Exception {
     caller.connection().setAutoCommit(true);
-    assertTransactionRequired(this::handWithoutReachingTheCallback, "autocommit");
+    assertTransactionRequired(this::callFenceExpectingNoCallback, "autocommit");
     assertNothingLocked();
   }
 
   @Test
   void closedConnection_isRefused() throws Exception {
     caller.connection().close();
-    assertTransactionRequired(this::handWithoutReachingTheCallback, "closed");
+    assertTransactionRequired(this::callFenceExpectingNoCallback, "closed");
   }
 
   @Test
   void abortedTransaction_isRefused() throws Exception {
     assertThatThrownBy(() -> caller.execute("SELECT 1/0")).hasMessageContaining("division");
-    assertTransactionRequired(this::handWithoutReachingTheCallback, "aborted");
+    assertTransactionRequired(this::callFenceExpectingNoCallback, "aborted");
   }
 
   @Test
@@ -125,7 +124,7 @@ class UsageErrorTest extends HandoffFixture {
   void unsupportedDriverMode_isRefused(String option) throws Exception {
     caller.close();
     caller = CallerSession.open(database.runtimeWith(option));
-    assertTransactionRequired(this::handWithoutReachingTheCallback, option);
+    assertTransactionRequired(this::callFenceExpectingNoCallback, option);
     assertStillUsable();
   }
 
@@ -134,11 +133,11 @@ class UsageErrorTest extends HandoffFixture {
   void autosaveWithADriverThatBreaksSavepoints_isRefused(String version) throws Exception {
     caller.connection().unwrap(PGConnection.class).setAutosave(AutoSave.ALWAYS);
     Connection old =
-        answering(
+        stubbing(
             Connection.class,
             caller.connection(),
             "getMetaData",
-            answering(
+            stubbing(
                 DatabaseMetaData.class,
                 caller.connection().getMetaData(),
                 "getDriverVersion",
@@ -149,14 +148,14 @@ class UsageErrorTest extends HandoffFixture {
         "autosave");
   }
 
-  /** The same object, but for one answer. */
-  private static <T> T answering(Class<T> type, T real, String method, Object answer) {
+  /** Returns a proxy that replaces the result of one method. */
+  private static <T> T stubbing(Class<T> type, T real, String method, Object returnValue) {
     Object proxy =
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, called, arguments) ->
-                called.getName().equals(method) ? answer : called.invoke(real, arguments));
+                called.getName().equals(method) ? returnValue : called.invoke(real, arguments));
     return type.cast(proxy);
   }
 
@@ -166,7 +165,7 @@ class UsageErrorTest extends HandoffFixture {
       caller.close();
       caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
 
-      assertThatThrownBy(this::handWithoutReachingTheCallback)
+      assertThatThrownBy(this::callFenceExpectingNoCallback)
           .isInstanceOfSatisfying(
               FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.STORE_MISMATCH))
           .hasMessageContaining("allowEndpoint");
@@ -178,7 +177,7 @@ class UsageErrorTest extends HandoffFixture {
 
   @Test
   void endpointOfTheRuntimesDataSource_isAccepted() throws Exception {
-    assertThat(hand((tx, token) -> true).isSuccess()).isTrue();
+    assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();
   }
 
   @Test
@@ -186,12 +185,12 @@ class UsageErrorTest extends HandoffFixture {
     try (WireProxy pooler = database.proxy()) {
       useProxy(pooler);
 
-      assertThat(hand((tx, token) -> true).isSuccess()).isTrue();
+      assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();
       caller.close();
     }
   }
 
-  /** All that a copy has is the store's: ids, epoch, Work, claim and permit. */
+  /** The copy has the same store id, epoch, job, claim and permit. */
   @Test
   void transactionOnACopyOfTheStore_isRefused() throws Exception {
     try (DurableDatabase copy = DurableDatabase.create();
@@ -214,10 +213,10 @@ class UsageErrorTest extends HandoffFixture {
 
   @Test
   void anotherStore_isRefusedWithoutALock() throws Exception {
-    WrongFact.OTHER_STORE.apply(database, work);
+    RefusalCause.OTHER_STORE.apply(database, work);
     ApplicationSchema.mark(caller.connection(), "other store");
 
-    assertThat(handWithoutReachingTheCallback())
+    assertThat(callFenceExpectingNoCallback())
         .isEqualTo(OperationResult.failure(Problem.STORE_MISMATCH));
     assertNothingLocked();
     caller.commit();
@@ -225,28 +224,28 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   @Test
-  void cancelledToken_isSeenBeforeTheConnectionIsTouched() throws Exception {
+  void canceledToken_isSeenBeforeTheConnectionIsTouched() throws Exception {
     CancellationSource source = new CancellationSource();
     source.cancel();
     caller.connection().close();
 
-    assertThatThrownBy(() -> hand((tx, token) -> true, source.token()))
+    assertThatThrownBy(() -> callFence((tx, token) -> true, source.token()))
         .isInstanceOf(CancellationException.class);
   }
 
   @AfterEach
   void restoreStoreId() throws Exception {
     caller.close();
-    WrongFact.repair(database);
+    RefusalCause.repair(database);
   }
 
-  /** A rival holds every lock: a call that asks for one waits, and fails with 55P03 in the end. */
+  /** Another transaction holds every lock, so any lock request would time out. */
   private void assertRefusedBeforeAnyLock(String observed) throws Exception {
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.holdEpoch();
-      rival.holdScope(work);
-      rival.hold(work, EnumSet.allOf(Row.class));
-      assertTransactionRequired(this::handWithoutReachingTheCallback, observed);
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.holdEpoch();
+      competitor.holdScope(work);
+      competitor.hold(work, EnumSet.allOf(Row.class));
+      assertTransactionRequired(this::callFenceExpectingNoCallback, observed);
     }
     assertNothingLocked();
     assertStillUsable();

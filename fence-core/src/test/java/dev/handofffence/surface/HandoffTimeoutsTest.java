@@ -114,7 +114,7 @@ class HandoffTimeoutsTest {
   void invalidLockTimeout_isRejected(Duration timeout) {
     assertThatThrownBy(() -> queue(false).handoffLockTimeout(timeout).build())
         .isInstanceOf(FenceException.class)
-        .hasMessageContaining("handoff lock timeout is " + timeout);
+        .hasMessageContainingAll("handoffLockTimeout must be", "but was");
   }
 
   private static void assertWaitEnds(WorkQueue.Builder queue, String sqlState) {

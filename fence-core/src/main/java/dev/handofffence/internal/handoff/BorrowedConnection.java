@@ -11,8 +11,8 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /**
- * The caller's connection for the time of one call. A connection of a Configuration is given back
- * to it; nothing is ever closed here.
+ * The caller's connection for the duration of one fence call. It is never closed; one acquired from
+ * a {@link Configuration} is released to its provider.
  */
 final class BorrowedConnection implements AutoCloseable {
 
@@ -33,11 +33,7 @@ final class BorrowedConnection implements AutoCloseable {
     return new BorrowedConnection(null, connection);
   }
 
-  /**
-   * Borrows the connection.
-   *
-   * @throws dev.handofffence.FenceException DUR101 when there is none
-   */
+  /** Acquires the connection, or throws DUR101 if the configuration has none. */
   static BorrowedConnection of(Configuration configuration) {
     Connection acquired = configuration.connectionProvider().acquire();
     if (acquired == null) {
@@ -54,12 +50,12 @@ final class BorrowedConnection implements AutoCloseable {
     return connection;
   }
 
-  /** The driver's connection, below all proxies of pools and frameworks. */
+  /** Unwraps pool and framework proxies. */
   PGConnection driverConnection() throws SQLException {
     return connection.unwrap(PGConnection.class);
   }
 
-  /** Whether the server has no open transaction here, as the driver knows without asking. */
+  /** Returns whether no transaction is open, using the driver's cached state. */
   boolean isIdle() {
     try {
       return connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE;
@@ -69,10 +65,10 @@ final class BorrowedConnection implements AutoCloseable {
   }
 
   /**
-   * Whether the caller's Configuration yields this connection, also to the callback. A pool's data
-   * source yields another one each time, whose writes would escape the fence.
+   * Returns whether the configuration always provides this connection. A plain pool provides a
+   * different one each time, so the callback's writes would bypass the fence.
    */
-  boolean isTheOnlyOne() throws SQLException {
+  boolean isPinned() throws SQLException {
     if (configuration == null) {
       return true;
     }

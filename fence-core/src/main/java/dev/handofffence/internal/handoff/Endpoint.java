@@ -8,7 +8,7 @@ import java.util.Set;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
-/** An address at which a connection may have been opened, as its JDBC URL says. */
+/** The host, port and database of a JDBC URL. */
 public record Endpoint(String host, int port, String database) {
   public Endpoint {
     Objects.requireNonNull(host, "host");
@@ -16,10 +16,9 @@ public record Endpoint(String host, int port, String database) {
   }
 
   /**
-   * Returns the endpoints that a PostgreSQL JDBC URL names: several when it lists hosts for
-   * failover.
+   * Parses a PostgreSQL JDBC URL. A multi-host URL has several endpoints.
    *
-   * @throws IllegalArgumentException when the driver cannot read the URL
+   * @throws IllegalArgumentException if the driver cannot parse the URL
    */
   public static Set<Endpoint> of(String jdbcUrl) {
     Properties parsed = Driver.parseURL(jdbcUrl, new Properties());

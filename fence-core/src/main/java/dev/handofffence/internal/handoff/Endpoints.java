@@ -11,54 +11,47 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 /**
- * Where the fences of a runtime work: at the endpoints of its own connections and at those that the
- * application has added. A copy of the store has its id and its epoch, but another endpoint.
- * Thread-safe.
+ * The endpoints on which a fence accepts transactions: those of the queue's data source and those
+ * that the application allows explicitly. A copy of the database has the same store id and epoch,
+ * so only its endpoint distinguishes it. Thread-safe.
  */
 final class Endpoints {
 
   private final DataSource runtime;
   private final Set<Endpoint> allowed;
 
-  /** URLs that were found to be allowed: there are few, and parsing one takes long. */
+  /** Caches allowed URLs because parsing is slow. */
   private final Set<String> knownUrls = ConcurrentHashMap.newKeySet();
 
-  private boolean isComplete;
+  private boolean discovered;
 
-  /**
-   * Opens nothing.
-   *
-   * @param runtime null when every endpoint is allowed
-   * @param added by the application
-   */
   Endpoints(DataSource runtime, Set<Endpoint> added) {
     this.runtime = runtime;
     this.allowed = new HashSet<>(added);
   }
 
   /**
-   * Learns the endpoints of the runtime's connections by opening one: once, and again after a
-   * refusal. Called before an executor runs, so that none waits for a second connection while it
-   * has a first.
+   * Opens a connection to discover the data source's endpoints, on first use and after a mismatch.
+   * This runs before the executor, which could exhaust the pool by requesting a second connection.
    *
-   * @throws FenceException DUR103 when there is no connection
+   * @throws FenceException DUR103 if no connection is available
    */
-  synchronized void complete() {
-    if (isComplete) {
+  synchronized void discover() {
+    if (discovered) {
       return;
     }
     try (Connection connection = runtime.getConnection()) {
       allowed.addAll(Endpoint.of(connection.getMetaData().getURL()));
-      isComplete = true;
+      discovered = true;
     } catch (SQLException e) {
       throw SqlFailure.ofConnecting(e);
     }
   }
 
   /**
-   * Checks, without a statement, where a connection leads.
+   * Checks the connection's URL without a round trip.
    *
-   * @throws FenceException DUR115 when the endpoint is not allowed
+   * @throws FenceException DUR115 if the endpoint is not allowed
    */
   void require(Connection connection) throws SQLException {
     String url = connection.getMetaData().getURL();
@@ -68,17 +61,17 @@ final class Endpoints {
     if (!isAllowed(url)) {
       throw new FenceException(
           Problem.STORE_MISMATCH,
-          "the transaction's connection has another host, port or database in its URL than the"
-              + " runtime's data source; if it leads to the same database, as a pooler does, add"
-              + " that URL with allowEndpoint");
+          "the transaction's JDBC URL has a different host, port or database than the queue's"
+              + " DataSource. If both reach the same database, for example through a pooler,"
+              + " add the URL with allowEndpoint()");
     }
     knownUrls.add(url);
   }
 
-  /** A data source may lead to another server after a failover: then it is asked once more. */
+  /** A mismatch triggers rediscovery, because the data source may have failed over. */
   private synchronized boolean isAllowed(String url) {
     boolean isAllowed = allowed.containsAll(Endpoint.of(url));
-    isComplete &= isAllowed;
+    discovered &= isAllowed;
     return isAllowed;
   }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 
-/** The exceptions of the fence: fixed texts and SQLSTATE; server texts stay in the causes. */
+/** Creates the fence's exceptions. Server messages appear only in their causes. */
 final class FenceErrors {
 
   private static final String NO_SUCH_SAVEPOINT = "3B001";
@@ -19,25 +19,25 @@ final class FenceErrors {
     return SqlFailure.ofAny("A statement of the handoff fence", cause);
   }
 
-  static CancellationException cancelled(@Nullable Throwable suppressed) {
+  static CancellationException canceled(@Nullable Throwable suppressed) {
     CancellationException e =
-        new CancellationException("The handoff was cancelled by its token and left no trace");
+        new CancellationException("The handoff was canceled by its token and rolled back");
     if (suppressed != null) {
       e.addSuppressed(suppressed);
     }
     return e;
   }
 
-  /** Names the usual cause: jOOQ commits a transaction that it believes to be its own. */
+  /** The usual cause is a nested jOOQ transaction that commits, so the message mentions it. */
   static HandoffCleanupException endedByCallback(@Nullable Throwable cause) {
     return unknownState(
-        "The callback ended the transaction or a savepoint of the fence, by commit, rollback or"
-            + " dsl.transaction(...): on a Configuration whose transaction jOOQ has not begun, that"
-            + " commits instead of nesting",
+        "The callback ended the transaction or one of the fence's savepoints. Do not commit or"
+            + " roll back in a callback. Note that dsl.transaction(...) commits unless jOOQ"
+            + " began the outer transaction",
         cause);
   }
 
-  /** For a failure of the statements that were to restore the caller's transaction. */
+  /** Wraps a failure of the cleanup statements. */
   static HandoffCleanupException notRestored(Exception cause) {
     String state = cause instanceof SQLException sql ? String.valueOf(sql.getSQLState()) : "";
     return switch (state) {

@@ -16,10 +16,10 @@ public final class FenceSettings {
   }
 
   /**
-   * Returns the settings of a runtime.
+   * Creates settings with default timeouts.
    *
-   * @param runtime its data source: a fence works where that leads
-   * @param added other ways to the same database, such as a pooler
+   * @param runtime the queue's data source, whose endpoints are always allowed
+   * @param added other endpoints of the same database, such as a connection pooler
    */
   public static FenceSettings of(DataSource runtime, Set<Endpoint> added) {
     return new FenceSettings(new Endpoints(runtime, added), HandoffTimeouts.UNSET);
@@ -37,7 +37,6 @@ public final class FenceSettings {
     return endpoints;
   }
 
-  /** Returns what was already reported. */
   FenceWarnings warnings() {
     return warnings;
   }

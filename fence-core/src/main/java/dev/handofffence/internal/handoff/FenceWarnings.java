@@ -5,7 +5,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports each unsafe circumstance of the callers' sessions once, by a fixed text. Thread-safe. */
+/** Logs each kind of unsafe session configuration once. Thread-safe. */
 public final class FenceWarnings {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.handoff");
@@ -14,9 +14,7 @@ public final class FenceWarnings {
 
   FenceWarnings() {}
 
-  /** Warnings of the fence, each logged once. */
   enum Warning {
-    /** The caller commits asynchronously. */
     ASYNCHRONOUS_COMMIT(
         "A handoff ran in a session with synchronous_commit off: a crash of the server may lose its"
             + " ledger row after the provider was called. Set synchronous_commit to on."),

@@ -30,28 +30,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the provider after a handoff: begin, fence, step, commit, return the connection, prove the
- * commit, look at the token, send. For one thread.
+ * Implements {@code handOff(...).thenSend(...)}: runs the fence in a new transaction, commits,
+ * releases the connection, verifies the commit, checks the token and calls the provider. Not
+ * thread-safe.
  */
 public final class GuardedSend<T, R> implements Handoff<T, R> {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.handoff");
 
-  /** They are thrown before and after an effect alike. */
-  private static final Set<Class<?>> PROVE_NOTHING =
+  /** These types can be thrown both before and after an effect. */
+  private static final Set<Class<?>> TOO_BROAD =
       Set.of(Throwable.class, Exception.class, RuntimeException.class, IOException.class);
 
   private final Attempt attempt;
-  private final Step<T> step;
-  private final Map<Class<?>, Function<Exception, ? extends WorkExit<R>>> proofs =
+  private final Callback<T> action;
+  private final Map<Class<?>, Function<Exception, ? extends WorkExit<R>>> exceptionMappings =
       new LinkedHashMap<>();
   private WorkExit<R> denied = WorkExit.failedWithoutEffect("denied");
 
   /**
-   * The attempt that a send belongs to.
+   * The attempt that performs the send.
    *
-   * @param timeout fires when the attempt has used up its time: the send is interrupted then
-   * @param lease whether the lease lives, by the local clock
+   * @param timeout canceled when the attempt times out, which interrupts the send
+   * @param lease whether the lease is still valid by the local clock
    */
   public record Attempt(
       UUID workId,
@@ -60,42 +61,51 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       CancellationToken cancellation,
       CancellationToken timeout,
       BooleanSupplier lease,
-      Decisions decisions) {}
+      DecisionListener listener) {}
 
-  /** Is told how a handoff was decided. */
+  /** Receives the result code and duration of each handoff. */
   @FunctionalInterface
-  public interface Decisions {
-    void decided(String code, long tookNanos);
+  public interface DecisionListener {
+    void decided(String code, long durationNanos);
   }
 
-  private GuardedSend(Attempt attempt, Step<T> step) {
+  private GuardedSend(Attempt attempt, Callback<T> action) {
     this.attempt = attempt;
-    this.step = step;
+    this.action = action;
   }
 
-  /** Returns a handoff whose step says yes or no. */
-  public static <R> GuardedSend<Void, R> of(Attempt attempt, WorkContext.Callback step) {
+  /** Creates a handoff whose callback approves or denies the effect. */
+  public static <R> GuardedSend<Void, R> of(Attempt attempt, WorkContext.Callback action) {
     return new GuardedSend<>(
-        attempt, tx -> step.authorizeAndRecord(tx) ? new Answer<>(true, null) : Answer.no());
+        attempt,
+        tx ->
+            action.authorizeAndRecord(tx)
+                ? new CallbackResult<>(true, null)
+                : CallbackResult.denied());
   }
 
-  /** Returns a handoff whose step reads something for the send. */
+  /** Creates a handoff whose callback passes a value to the send. */
   public static <T, R> GuardedSend<T, R> with(
-      Attempt attempt, Function<DSLContext, Optional<T>> step) {
-    Objects.requireNonNull(step, "step");
+      Attempt attempt, Function<DSLContext, Optional<T>> action) {
+    Objects.requireNonNull(action, "step");
     return new GuardedSend<>(
-        attempt, tx -> step.apply(tx).map(read -> new Answer<>(true, read)).orElseGet(Answer::no));
+        attempt,
+        tx ->
+            action
+                .apply(tx)
+                .map(value -> new CallbackResult<>(true, value))
+                .orElseGet(CallbackResult::denied));
   }
 
-  private interface Step<T> {
-    Answer<T> run(DSLContext transaction);
+  private interface Callback<T> {
+    CallbackResult<T> run(DSLContext transaction);
   }
 
-  /** Answer of the application's step, with the value that it has read. */
-  private record Answer<T>(boolean isYes, @Nullable T read) {
+  /** The callback's decision and the value that it passes to the send. */
+  private record CallbackResult<T>(boolean approved, @Nullable T value) {
 
-    static <T> Answer<T> no() {
-      return new Answer<>(false, null);
+    static <T> CallbackResult<T> denied() {
+      return new CallbackResult<>(false, null);
     }
   }
 
@@ -108,19 +118,21 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   @Override
   public <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
-    if (PROVE_NOTHING.contains(type)) {
+    if (TOO_BROAD.contains(type)) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
-          "ifThrown(" + type.getSimpleName() + "), which proves nothing about the effect");
+          "ifThrown("
+              + type.getSimpleName()
+              + ") is too broad: use an exception type that identifies the outcome");
     }
-    proofs.putIfAbsent(type, thrown -> exit.apply(type.cast(thrown)));
+    exceptionMappings.putIfAbsent(type, thrown -> exit.apply(type.cast(thrown)));
     return this;
   }
 
   @Override
   public WorkExit<R> thenSend(Send<R> send) {
     Objects.requireNonNull(send, "send");
-    return thenSend((key, read) -> send.send(key));
+    return thenSend((key, value) -> send.send(key));
   }
 
   @Override
@@ -138,17 +150,17 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     } finally {
       attempt.invocation.endHandoff();
     }
-    attempt.decisions.decided(decision.code, System.nanoTime() - startedAt);
-    return decision.exit == null ? send(send, decision.read) : decision.exit;
+    attempt.listener.decided(decision.code, System.nanoTime() - startedAt);
+    return decision.exit == null ? send(send, decision.value) : decision.exit;
   }
 
-  /** Keeps what the step has said, from inside the transaction. */
-  private static final class Said<T> {
-    Answer<T> answer = Answer.no();
+  /** Carries the callback's result out of the transaction. */
+  private static final class ResultHolder<T> {
+    CallbackResult<T> returned = CallbackResult.denied();
   }
 
-  /** The value that the step has read, or the exit when nothing may be sent. */
-  private record Decision<T, R>(String code, @Nullable T read, @Nullable WorkExit<R> exit) {
+  /** Either the value to send or, if nothing may be sent, the exit to return. */
+  private record Decision<T, R>(String code, @Nullable T value, @Nullable WorkExit<R> exit) {
 
     static <T, R> Decision<T, R> again(String code) {
       return new Decision<>(code, null, WorkExit.retryBeforeEffect(code));
@@ -158,30 +170,30 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   private void requireOutsideOfTransactions() {
     if (attempt.transactions.current().isPresent()) {
       throw new FenceException(
-          Problem.HANDOFF_MISUSED, "a handoff inside a transaction of the application");
+          Problem.HANDOFF_MISUSED, "thenSend() cannot be called inside a transaction");
     }
   }
 
   private Decision<T, R> decide() {
     try {
-      Said<T> said = new Said<>();
-      OperationResult<HandoffResult> answer = handOff(said);
-      if (answer instanceof OperationResult.Failure<HandoffResult> refused) {
+      ResultHolder<T> holder = new ResultHolder<>();
+      OperationResult<HandoffResult> returned = handOff(holder);
+      if (returned instanceof OperationResult.Failure<HandoffResult> refused) {
         return Decision.again(refused.problem().code());
       }
-      HandoffResult result = answer.orElseThrow();
+      HandoffResult result = returned.orElseThrow();
       if (!result.handoffPrepared()) {
         return new Decision<>("denied", null, denied);
       }
-      attempt.invocation.fence().requireCommitted(result); // the connection is back in its pool
+      attempt.invocation.fence().requireCommitted(result); // after the connection was released
       return isStopped()
           ? Decision.again("canceled")
-          : new Decision<>("prepared", said.answer.read, null);
+          : new Decision<>("prepared", holder.returned.value, null);
     } catch (CancellationException e) {
       return Decision.again("canceled");
-    } catch (Throwable e) { // also an Error: nothing was sent
+    } catch (Throwable e) { // includes Error: nothing has been sent yet
       LOG.warn(
-          "Work {}: its handoff failed, and nothing was sent: {}",
+          "Job {}: the handoff failed and nothing was sent: {}",
           attempt.workId,
           Failures.describe(e));
       return Decision.again(
@@ -191,13 +203,13 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     }
   }
 
-  /** Frameworks commit their transactions themselves, with all that hangs on it. */
-  private OperationResult<HandoffResult> handOff(Said<T> said) {
+  /** A framework must commit its own transaction so that its synchronizations run. */
+  private OperationResult<HandoffResult> handOff(ResultHolder<T> holder) {
     HandoffCallback<RuntimeException> callback =
         (same, token) -> {
-          said.answer = step.run(same.dsl());
-          attempt.transactions.flush(same); // a no takes it back
-          return said.answer.isYes;
+          holder.returned = action.run(same.dsl());
+          attempt.transactions.flush(same); // inside the savepoint, so a denial undoes it
+          return holder.returned.approved;
         };
     InvocationFence fence = attempt.invocation.ownFence();
     return attempt.transactions instanceof OwnTransactions own
@@ -207,8 +219,8 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
             tx -> fence.executeIn(TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation));
   }
 
-  @SuppressWarnings("NullAway") // null is all that a step without a value can have read
-  private WorkExit<R> send(SendWith<T, R> send, @Nullable T read) {
+  @SuppressWarnings("NullAway") // the value is null only if T is Void
+  private WorkExit<R> send(SendWith<T, R> send, @Nullable T value) {
     Thread sender = Thread.currentThread();
     AtomicBoolean interrupted = new AtomicBoolean();
     CancellationToken.Registration interruption =
@@ -218,21 +230,21 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
               sender.interrupt();
             });
     try {
-      if (isStopped()) { // since the commit: the process was frozen, or a listener took its time
+      if (isStopped()) { // a process pause or slow listener may have followed the commit
         return WorkExit.retryBeforeEffect("canceled");
       }
-      return WorkExit.succeeded(send.send(attempt.workId, read));
+      return WorkExit.succeeded(send.send(attempt.workId, value));
     } catch (Exception e) {
       return interrupted.get() ? ambiguous("timeout", e) : exitOf(e);
     } finally {
       interruption.close();
       if (interrupted.get()) {
-        Thread.interrupted(); // it was for the call that has ended
+        Thread.interrupted(); // clear the interrupt that the timeout caused
       }
     }
   }
 
-  /** Whether this process knows that the attempt may not send any more. */
+  /** Returns whether local state already rules out sending. */
   private boolean isStopped() {
     return attempt.cancellation.isCancelled()
         || attempt.timeout.isCancelled()
@@ -244,9 +256,10 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     if (thrown instanceof InterruptedException) {
       Thread.currentThread().interrupt();
     }
-    for (var proof : proofs.entrySet()) {
-      if (proof.getKey().isInstance(thrown)) {
-        return Objects.requireNonNull(proof.getValue().apply(thrown), "the exit of ifThrown");
+    for (var mapping : exceptionMappings.entrySet()) {
+      if (mapping.getKey().isInstance(thrown)) {
+        return Objects.requireNonNull(
+            mapping.getValue().apply(thrown), "the ifThrown function returned null");
       }
     }
     return ambiguous(thrown.getClass().getSimpleName(), thrown);
@@ -254,7 +267,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
 
   private WorkExit<R> ambiguous(String code, Exception thrown) {
     LOG.warn(
-        "Work {}: the outcome of its send is unknown: {}",
+        "Job {}: the outcome of the send is ambiguous: {}",
         attempt.workId,
         Failures.describe(thrown));
     return WorkExit.ambiguous(code);

@@ -10,13 +10,13 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * One call of the fence, which reads as protocol section 6 does: entry, callback, last checks.
+ * One fence call: entry checks, callback and final checks (protocol section 6).
  *
- * @param <X> checked exception of the callback
+ * @param <X> the callback's checked exception
  */
 final class HandoffCall<X extends Exception> {
 
-  /** The application's step, with its arguments bound. */
+  /** The application's callback with its arguments bound. */
   @FunctionalInterface
   interface Callback<X extends Exception> {
     boolean run() throws X;
@@ -40,21 +40,21 @@ final class HandoffCall<X extends Exception> {
   }
 
   private OperationResult<HandoffResult> decide() throws X {
-    OperationResult<HandoffFacts> entry = new HandoffEntry(call).enter();
-    if (entry instanceof OperationResult.Failure<HandoffFacts> refusal) {
+    OperationResult<EntryState> entry = new HandoffEntry(call).enter();
+    if (entry instanceof OperationResult.Failure<EntryState> refusal) {
       return OperationResult.failure(refusal.problem());
     }
-    HandoffFacts facts = entry.orElseThrow();
-    call.warn(facts.session());
-    HandoffExit exit = new HandoffExit(call, facts.session());
-    boolean prepared = callBack(exit);
+    EntryState entryState = entry.orElseThrow();
+    call.warn(entryState.session());
+    HandoffExit exit = new HandoffExit(call, entryState.session());
+    boolean prepared = runCallback(exit);
     Optional<Problem> lateRefusal = exit.decide(prepared);
     return lateRefusal
         .map(OperationResult::<HandoffResult>failure)
-        .orElseGet(() -> OperationResult.success(result(prepared, facts)));
+        .orElseGet(() -> OperationResult.success(result(prepared, entryState)));
   }
 
-  private boolean callBack(HandoffExit exit) throws X {
+  private boolean runCallback(HandoffExit exit) throws X {
     enterCallback();
     try {
       return callback.run();
@@ -67,30 +67,30 @@ final class HandoffCall<X extends Exception> {
     }
   }
 
-  /** The token reaches statements of the callback as well: all of them belong to the call. */
+  /** Lets the token cancel the callback's statements too. */
   private void enterCallback() {
     boolean entered;
     try {
       entered = call.guard().enter(call.transaction().driverConnection());
     } catch (SQLException e) {
-      throw call.restoration().after(FenceErrors.statementFailed(e), HandoffExitSql::withdraw);
+      throw call.cleanup().after(FenceErrors.statementFailed(e), HandoffExitSql::rollbackCall);
     }
     if (!entered) {
-      throw call.restoration().cancelled(null, HandoffExitSql::withdraw);
+      throw call.cleanup().canceled(null, HandoffExitSql::rollbackCall);
     }
   }
 
-  private HandoffResult result(boolean prepared, HandoffFacts facts) {
+  private HandoffResult result(boolean prepared, EntryState entryState) {
     Claim claim = call.invocation().claim();
     return new HandoffDecision(
         prepared,
         new TransactionId(
             call.invocation().store(),
-            facts.session().transactionId(),
+            entryState.session().transactionId(),
             claim.scope(),
             claim.workId(),
             claim.leaseGeneration(),
-            facts.lastLocker()),
-        prepared && call.isWhole());
+            entryState.lastLocker()),
+        prepared && call.isLibraryManaged());
   }
 }

@@ -5,10 +5,10 @@ import dev.handofffence.internal.sql.StatementGuard;
 import java.sql.Connection;
 
 /**
- * State that the steps of one call share.
+ * The state of one fence call.
  *
- * @param mark marks the callback's part of the transaction; random, so that a callback that puts
- *     the fence's savepoints in place again cannot know it by heart
+ * @param mark identifies the callback's subtransaction; random, so that a callback that recreates
+ *     the fence's savepoints cannot hard-code it
  */
 record HandoffContext(
     Invocation invocation,
@@ -16,11 +16,11 @@ record HandoffContext(
     TransactionOwner owner,
     CancellationToken token,
     StatementGuard guard,
-    Restoration restoration,
+    Cleanup cleanup,
     CallCount callCount,
     String mark) {
 
-  /** Reports what is unsafe about the caller's session, once. */
+  /** Logs warnings about unsafe session settings. */
   void warn(HandoffSession session) {
     FenceWarnings warnings = invocation.settings().warnings();
     if (!session.commitsDurably()) {
@@ -35,7 +35,7 @@ record HandoffContext(
   }
 
   /** Whether the transaction begins and ends with this call. */
-  boolean isWhole() {
+  boolean isLibraryManaged() {
     return owner == TransactionOwner.LIBRARY;
   }
 

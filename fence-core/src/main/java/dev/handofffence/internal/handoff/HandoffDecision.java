@@ -4,9 +4,9 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.internal.store.TransactionId;
 
 /**
- * A decision with the transaction that has to commit for it to count.
+ * A fence decision and the transaction that must commit for it to take effect.
  *
- * @param isCommitted whether the server has said that it did, in answer to the last checks
+ * @param isCommitted whether the final round trip already confirmed the commit
  */
 public record HandoffDecision(
     boolean handoffPrepared, TransactionId transactionId, boolean isCommitted)

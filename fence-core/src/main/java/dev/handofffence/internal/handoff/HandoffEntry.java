@@ -11,12 +11,12 @@ import java.util.concurrent.CancellationException;
 import org.jooq.exception.DataAccessException;
 
 /**
- * Everything before the callback: one round trip, and a second one when it is refused, after which
- * nothing is left of the first.
+ * Runs the checks before the callback in one round trip. A refusal takes a second round trip to
+ * roll back the first.
  */
 final class HandoffEntry {
 
-  /** The division by zero of the first check; and what a standby says. */
+  /** SQLSTATEs of a failed isolation check (division by zero) and of a read-only standby. */
   private static final Set<String> UNUSABLE_TRANSACTION = Set.of("22012", "25006");
 
   /** SQLSTATEs of a database whose schema was never migrated. */
@@ -29,84 +29,85 @@ final class HandoffEntry {
   }
 
   /**
-   * Enters.
+   * Acquires the locks and runs the entry checks.
    *
-   * @return the facts, all of which hold, or the first refusal
-   * @throws dev.handofffence.FenceException DUR101 when the server says that the transaction is not
-   *     READ COMMITTED or read-only; nothing was locked
+   * @return the state that was read, or the first refusal
+   * @throws dev.handofffence.FenceException DUR101 if the transaction is read-only or not READ
+   *     COMMITTED; nothing is locked in that case
    */
-  OperationResult<HandoffFacts> enter() {
-    HandoffFacts facts;
+  OperationResult<EntryState> enter() {
+    EntryState entryState;
     try {
-      facts = Uninterrupted.send(this::send);
+      entryState = Uninterrupted.send(this::send);
     } catch (SQLException e) {
       return failed(e);
     } catch (CancellationException neverSent) {
-      throw FenceErrors.cancelled(null);
+      throw FenceErrors.canceled(null);
     } catch (RuntimeException e) {
-      throw call.restoration().after(e, HandoffExitSql::withdraw);
+      throw call.cleanup().after(e, HandoffExitSql::rollbackCall);
     }
-    return judge(facts);
+    return evaluate(entryState);
   }
 
-  private HandoffFacts send() throws SQLException {
+  private EntryState send() throws SQLException {
     Invocation invocation = call.invocation();
     return HandoffEntrySql.enter(call, invocation.claim(), invocation.store());
   }
 
-  private OperationResult<HandoffFacts> judge(HandoffFacts facts) {
+  private OperationResult<EntryState> evaluate(EntryState entryState) {
     if (call.token().isCancelled()) {
-      throw call.restoration().cancelled(null, HandoffExitSql::withdraw);
+      throw call.cleanup().canceled(null, HandoffExitSql::rollbackCall);
     }
-    if (!facts.hasScope()) {
-      Optional<Problem> ofStore =
-          call.restoration()
-              .ask(
+    if (!entryState.hasScope()) {
+      Optional<Problem> storeProblem =
+          call.cleanup()
+              .query(
                   c ->
                       StoreCheck.problem(
-                          HandoffExitSql.withdrawAndReadStore(c), call.invocation().store()));
-      return OperationResult.failure(ofStore.orElse(Problem.SCOPE_NOT_FOUND));
+                          HandoffExitSql.rollbackAndReadStore(c), call.invocation().store()));
+      return OperationResult.failure(storeProblem.orElse(Problem.SCOPE_NOT_FOUND));
     }
-    RowRefusal ofRows = facts.refusal();
-    if (ofRows == null) {
-      return OperationResult.success(facts);
+    RowRefusal rowRefusal = entryState.refusal();
+    if (rowRefusal == null) {
+      return OperationResult.success(entryState);
     }
-    if (ofRows.isOfAnAbsentRow()) {
-      return refusedAsAbsent(ofRows);
+    if (rowRefusal.isMissingRow()) {
+      return refusedAsAbsent(rowRefusal);
     }
-    call.restoration().run(HandoffExitSql::withdraw);
-    return OperationResult.failure(ofRows.problem());
+    call.cleanup().run(HandoffExitSql::rollbackCall);
+    return OperationResult.failure(rowRefusal.problem());
   }
 
-  /** Row-level security may show a row and hide it from locking, which then finds none. */
-  private OperationResult<HandoffFacts> refusedAsAbsent(RowRefusal refusal) {
-    boolean isThere =
-        call.restoration()
-            .ask(c -> HandoffExitSql.withdrawAndLookFor(c, refusal, call.invocation().claim()));
-    return OperationResult.failure(isThere ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
+  /** Distinguishes a missing row from one that a broken row-level security policy cannot lock. */
+  private OperationResult<EntryState> refusedAsAbsent(RowRefusal refusal) {
+    boolean isVisible =
+        call.cleanup()
+            .query(
+                c -> HandoffExitSql.rollbackAndCheckVisible(c, refusal, call.invocation().claim()));
+    return OperationResult.failure(isVisible ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
   }
 
-  /** Says what the server found out about the transaction; nothing was locked. */
+  /** Determines why the server rejected the transaction. */
   private RuntimeException unusable() {
     return CallersTransaction.required(
-        call.restoration().ask(HandoffExitSql::withdrawAndFindReadOnly)
+        call.cleanup().query(HandoffExitSql::rollbackAndCheckReadOnly)
             ? "the server or the transaction is read-only: connect to the primary"
             : "the transaction is not READ COMMITTED");
   }
 
-  private OperationResult<HandoffFacts> failed(SQLException e) {
+  private OperationResult<EntryState> failed(SQLException e) {
     String state = String.valueOf(e.getSQLState());
     if (UNUSABLE_TRANSACTION.contains(state)) {
       throw unusable();
     }
     if (call.token().isCancelled()) {
-      throw call.restoration().cancelled(e, HandoffExitSql::withdraw);
+      throw call.cleanup().canceled(e, HandoffExitSql::rollbackCall);
     }
     DataAccessException failure = FenceErrors.statementFailed(e);
     if (!UNDEFINED_TABLE_OR_SCHEMA.contains(state)) {
-      throw call.restoration().after(failure, HandoffExitSql::withdraw);
+      throw call.cleanup().after(failure, HandoffExitSql::rollbackCall);
     }
-    if (call.restoration().ask(HandoffExitSql::withdrawAndLookForSchema)) {
+    if (call.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {
       return OperationResult.failure(Problem.SCHEMA_MISSING);
     }
     throw failure;

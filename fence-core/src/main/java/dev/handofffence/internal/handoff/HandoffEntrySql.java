@@ -14,6 +14,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
@@ -21,15 +22,14 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
-import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one round trip before the callback: both savepoints, every lock in the global order, and the
- * facts (protocol section 6, numbers 2 to 8).
+ * The round trip before the callback: sets both savepoints, acquires the locks in order and reads
+ * the job's state (protocol section 6, steps 2 to 8).
  */
 final class HandoffEntrySql {
 
@@ -41,7 +41,7 @@ final class HandoffEntrySql {
           .eq(inline("read committed"))
           .and(HandoffSessionSql.READ_ONLY.eq(inline("off")));
 
-  /** Fails with 22012 in a transaction in which a fence cannot work, before anything is locked. */
+  /** Fails with SQLSTATE 22012, before locking, if the transaction mode is unsupported. */
   private static final Statement READ_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
           select(HandoffSessionSql.COLUMNS)
@@ -65,7 +65,7 @@ final class HandoffEntrySql {
               .from(PERMIT)
               .where(HandoffRowsSql.PERMIT_KEY));
 
-  /** The text SAVEPOINT in front keeps the driver's own autosave away, as SET TRANSACTION does. */
+  /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */
   private static final Statement SAVEPOINT = Statement.ofText("SAVEPOINT durable_op");
 
   private static final Script LOCKS =
@@ -81,7 +81,7 @@ final class HandoffEntrySql {
   private static final Script ENTRY_WITH_TIMEOUTS =
       Script.of(SAVEPOINT, Statement.of(select(HandoffTimeoutsSql.SET))).then(LOCKS);
 
-  /** Begins with the settings of the library's own transactions, whatever pool or role have set. */
+  /** Overrides pool and role defaults in a library-managed transaction. */
   private static final Script BEGINNING_AND_ENTRY =
       Script.of(
               Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"),
@@ -91,40 +91,40 @@ final class HandoffEntrySql {
   private HandoffEntrySql() {}
 
   /**
-   * Enters; what it locked stays until the caller's transaction ends or {@link
-   * HandoffExitSql#withdraw} undoes it.
+   * Executes the round trip. Locks are held until the transaction ends or {@link
+   * HandoffExitSql#rollbackCall} is called.
    */
-  static HandoffFacts enter(HandoffContext call, Claim claim, StoreIdentity store)
+  static EntryState enter(HandoffContext call, Claim claim, StoreIdentity store)
       throws SQLException {
     Binds binds =
         StoreSql.bind(HandoffRowsSql.bind(claim), store)
-            .set("scopes", scopes(claim))
-            .set("mark", call.mark());
+            .set(SCOPES, scopes(claim))
+            .set(MARK, call.mark());
     Script entry =
         switch (call.owner()) {
           case CALLER -> ENTRY;
           case FRAMEWORK -> ENTRY_WITH_TIMEOUTS;
           case LIBRARY -> BEGINNING_AND_ENTRY;
         };
-    return facts(
+    return entryState(
         new RoundTrip()
             .add(entry, HandoffTimeoutsSql.bind(binds, call.invocation().settings().timeouts()))
             .executePrepared(call.transaction().session(), call.guard()));
   }
 
-  /** Returns the setting that shows the rows of the claim's scope. */
+  /** Returns the value of {@code durable.scopes} for the claim's scope. */
   static String scopes(Claim claim) {
     return "{" + claim.scopeKey() + "}";
   }
 
-  private static HandoffFacts facts(List<Rows> rows) {
-    Rows judged = rows.get(1);
-    Rows permit = rows.get(2);
-    return new HandoffFacts(
-        HandoffSessionSql.session(rows.get(0).get(0)),
-        !judged.isEmpty(),
-        judged.isEmpty() ? null : refusal(judged.get(0).get(HandoffRowsSql.REFUSAL)),
-        permit.isEmpty() ? 0 : permit.get(0).get(LAST_LOCKER));
+  private static EntryState entryState(Results results) {
+    Rows locked = results.of(HandoffRowsSql.LOCK);
+    Rows permit = results.of(MARK_CALLBACK);
+    return new EntryState(
+        HandoffSessionSql.session(results.of(READ_SESSION_AND_LOCK_EPOCH).single()),
+        !locked.isEmpty(),
+        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)),
+        permit.isEmpty() ? 0 : permit.single().get(LAST_LOCKER));
   }
 
   private static @Nullable RowRefusal refusal(@Nullable String name) {

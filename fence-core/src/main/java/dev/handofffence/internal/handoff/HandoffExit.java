@@ -10,13 +10,11 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
 /**
- * Everything after the callback: the last checks and the end of both savepoints (protocol section
- * 6, numbers 9 and 10).
+ * Runs the final checks and releases both savepoints (protocol section 6, steps 9 and 10).
  *
- * <p>The call is decided when the one round trip for all of it is sent. Invocation and token are
- * checked right before. The server judges lease and deadline afterwards: neither comes back once it
- * has ended, so both held at that moment too. More trips follow only when a check fails, to find
- * out which one.
+ * <p>The decision point is the start of this round trip. The invocation and token are checked just
+ * before it. The server checks the lease and deadline later, but expiry is irreversible, so both
+ * were also valid at the decision point. Further round trips only diagnose a failed check.
  */
 final class HandoffExit {
 
@@ -35,53 +33,53 @@ final class HandoffExit {
   }
 
   /**
-   * Decides; whatever it throws, the transaction is restored or {@link HandoffCleanupException}.
+   * Runs the final checks. On failure, restores the transaction or reports a {@link
+   * HandoffCleanupException}.
    *
-   * @param prepared what the callback said
-   * @return the late refusal; empty when the decision is the callback's
+   * @param prepared the callback's return value
+   * @return the refusal, or empty if the callback's decision stands
    */
   Optional<Problem> decide(boolean prepared) {
     requireSameConnection();
     if (!call.invocation().isLive()) {
-      call.restoration().run(this::undo);
+      call.cleanup().run(this::undo);
       return Optional.of(Problem.NO_LIVE_INVOCATION);
     }
     if (call.token().isCancelled()) {
-      throw call.restoration().cancelled(null, this::withdraw);
+      throw call.cleanup().canceled(null, this::rollbackCall);
     }
     try {
-      if (prepared && call.isWhole()) {
+      if (prepared && call.isLibraryManaged()) {
         Uninterrupted.send(this::checkAndCommit);
       } else {
-        call.restoration().send(c -> HandoffExitSql.check(c, binds, prepared));
+        call.cleanup().send(c -> HandoffExitSql.check(c, binds, prepared));
       }
       return Optional.empty();
     } catch (SQLException e) {
       return failed(e);
     } catch (RuntimeException e) {
-      throw call.restoration().after(e, this::undo);
+      throw call.cleanup().after(e, this::undo);
     }
   }
 
   /**
-   * Restores after the callback threw.
+   * Restores the transaction after the callback threw.
    *
-   * @throws CancellationException when the token is cancelled: it takes the place of what was
-   *     thrown
+   * @throws CancellationException if the token is canceled; the callback's exception is suppressed
    */
   void restoreAfter(Throwable thrown) {
     if (call.token().isCancelled()) {
-      throw call.restoration().cancelled(thrown, this::withdraw);
+      throw call.cleanup().canceled(thrown, this::rollbackCall);
     }
-    call.restoration().after(thrown, this::undo);
+    call.cleanup().after(thrown, this::undo);
   }
 
   private void undo(SqlSession session) throws SQLException {
     HandoffExitSql.undo(session, binds);
   }
 
-  private void withdraw(SqlSession session) throws SQLException {
-    HandoffExitSql.withdraw(session, binds);
+  private void rollbackCall(SqlSession session) throws SQLException {
+    HandoffExitSql.rollbackCall(session, binds);
   }
 
   private void requireSameConnection() {
@@ -90,50 +88,47 @@ final class HandoffExit {
       same =
           !call.connection().isClosed()
               && !call.connection().getAutoCommit()
-              && call.transaction().isTheOnlyOne();
+              && call.transaction().isPinned();
     } catch (SQLException | RuntimeException e) {
       throw FenceErrors.unknownState("The callback left a connection that cannot be used", e);
     }
     if (!same) {
       throw FenceErrors.unknownState(
-          "The callback closed or exchanged the connection, or turned autocommit on", null);
+          "The callback closed or replaced the connection, or turned autocommit on", null);
     }
   }
 
-  /**
-   * A commit may take long, as when a synchronous standby is away: it is given up when the token
-   * fires, and not after a time.
-   */
+  /** A commit can block on a synchronous standby, so the token bounds it instead of a timeout. */
   private boolean checkAndCommit() throws SQLException {
     HandoffExitSql.checkAndCommit(call.transaction().session(), binds, call.guard());
     return true;
   }
 
   private Optional<Problem> failed(SQLException e) {
-    if (call.isWhole() && call.transaction().isIdle()) {
-      throw FenceErrors.statementFailed(e); // the commit itself, as by a deferred constraint
+    if (call.isLibraryManaged() && call.transaction().isIdle()) {
+      throw FenceErrors.statementFailed(e); // COMMIT failed, e.g. on a deferred constraint
     }
     if (call.token().isCancelled()) {
-      throw call.restoration().cancelled(e, this::withdraw);
+      throw call.cleanup().canceled(e, this::rollbackCall);
     }
     String state = String.valueOf(e.getSQLState());
     if (state.equals(NO_SUCH_SAVEPOINT)) {
-      throw FenceErrors.endedByCallback(e); // the transaction is aborted and stays so
+      throw FenceErrors.endedByCallback(e); // the transaction stays aborted
     }
     if (state.equals(TRANSACTION_ABORTED)) {
-      throw call.restoration().first(Violations.swallowedError(e), this::undo);
+      throw call.cleanup().first(Violations.swallowedError(e), this::undo);
     }
     requireUnchanged(sessionAfter(e));
     if (state.equals(DIVISION_BY_ZERO)) {
-      return Optional.of(call.restoration().ask(c -> HandoffExitSql.refuse(c, binds)));
+      return Optional.of(call.cleanup().query(c -> HandoffExitSql.refuse(c, binds)));
     }
-    throw call.restoration().after(FenceErrors.statementFailed(e), this::undo);
+    throw call.cleanup().after(FenceErrors.statementFailed(e), this::undo);
   }
 
   /** Returns the session as the callback left it. */
   private HandoffSession sessionAfter(SQLException failure) {
     try {
-      return call.restoration().send(HandoffExitSql::look);
+      return call.cleanup().send(HandoffExitSql::readSession);
     } catch (SQLException | RuntimeException e) {
       HandoffCleanupException lost = FenceErrors.notRestored(failure);
       lost.addSuppressed(e);
@@ -143,12 +138,12 @@ final class HandoffExit {
 
   private void requireUnchanged(HandoffSession after) {
     if (after.transactionId() != prior.transactionId()) {
-      throw call.restoration().after(FenceErrors.endedByCallback(null), this::undo);
+      throw call.cleanup().after(FenceErrors.endedByCallback(null), this::undo);
     }
     Optional<HandoffViolationException> violation =
         Violations.of(prior, after, HandoffEntrySql.scopes(call.invocation().claim()), call.mark());
     if (violation.isPresent()) {
-      throw call.restoration().first(violation.get(), this::undo);
+      throw call.cleanup().first(violation.get(), this::undo);
     }
   }
 }

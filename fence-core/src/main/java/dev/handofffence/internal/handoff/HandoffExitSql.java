@@ -21,6 +21,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -31,7 +32,6 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.StatementGuard;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
-import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -40,9 +40,8 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The round trips after the callback. A fact that does not hold fails its statement by a division
- * by zero, so that no statement behind it runs. Each text begins with a savepoint statement, so
- * that the driver's own autosave stays away.
+ * The round trips after the callback. A failed check divides by zero, which skips the remaining
+ * statements. Each script starts with a savepoint statement to bypass the driver's autosave.
  */
 final class HandoffExitSql {
 
@@ -77,8 +76,8 @@ final class HandoffExitSql {
               .where(HandoffRowsSql.DISPATCH_KEY));
 
   /**
-   * Where the caller had no scope, its session gets none either: a callback may have set the
-   * fence's scope for the session, which looks the same and would stay on a pooled connection.
+   * If the caller had no scope, this also clears the session-level value. A callback that set the
+   * same scope for the session is undetectable and would leak it into the connection pool.
    */
   private static final Statement CHECK =
       Statement.of(
@@ -87,9 +86,7 @@ final class HandoffExitSql {
               set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
               setLocally(MARKER_SETTING, PRIOR_MARKER)));
 
-  /**
-   * After a rollback to a savepoint of the callback's, the marker is still that of the callback.
-   */
+  /** Detects a savepoint that the callback replaced: rolling back to it leaves the mark set. */
   private static final Field<Integer> IS_BEFORE_CALLBACK =
       require(ownSetting(MARKER_SETTING).ne(MARK).and(IS_SAME_TRANSACTION));
 
@@ -124,16 +121,17 @@ final class HandoffExitSql {
   private static final Script UNDO =
       Script.of(BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
 
-  private static final Script WITHDRAW_CALLBACK =
+  private static final Script ROLLBACK_CALL_AFTER_CALLBACK =
       Script.of(BACK_TO_OPERATION, Statement.of(select(IS_BEFORE_CALLBACK)), RELEASE_OPERATION);
 
-  private static final Script WITHDRAW = Script.of(BACK_TO_OPERATION, RELEASE_OPERATION);
+  private static final Script ROLLBACK_CALL = Script.of(BACK_TO_OPERATION, RELEASE_OPERATION);
 
   private static final Statement READ_SESSION = Statement.ofRows(select(HandoffSessionSql.COLUMNS));
 
-  private static final Script LOOK = Script.of(BACK_TO_CHECK, READ_SESSION);
+  private static final Script ROLLBACK_CHECK_AND_READ_SESSION =
+      Script.of(BACK_TO_CHECK, READ_SESSION);
 
-  /** Neither a lease that has ended nor a deadline that has passed comes back. */
+  /** Expiry is irreversible, so evaluating it again identifies the check that failed. */
   private static final Field<String> TIME_REFUSAL =
       when(
               LEASE_IS_LIVE.and(DISPATCH.DEADLINE_AT.le(clock())),
@@ -141,13 +139,10 @@ final class HandoffExitSql {
           .otherwise(inline(Problem.LEASE_EXPIRED.name()))
           .as("refusal");
 
+  private static final Statement READ_TIME_REFUSAL =
+      Statement.ofRows(select(TIME_REFUSAL).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY));
   private static final Script REFUSE =
-      Script.of(
-          BACK_TO_CALLBACK,
-          Statement.ofRows(select(TIME_REFUSAL).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY)),
-          RESTORE,
-          RELEASE_CALLBACK,
-          RELEASE_OPERATION);
+      Script.of(BACK_TO_CALLBACK, READ_TIME_REFUSAL, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
 
   private static final Field<Boolean> SCHEMA_MISSING =
       field(
@@ -158,15 +153,19 @@ final class HandoffExitSql {
   private static final Field<Boolean> IS_READ_ONLY =
       field(HandoffSessionSql.READ_ONLY.eq(inline("on"))).as("is_read_only");
 
-  private static final Script WITHDRAW_AND_READ_ACCESS =
-      Script.of(BACK_TO_OPERATION, Statement.ofRows(select(IS_READ_ONLY)), RELEASE_OPERATION);
+  private static final Statement READ_ACCESS_MODE = Statement.ofRows(select(IS_READ_ONLY));
+  private static final Script ROLLBACK_AND_READ_ACCESS_MODE =
+      Script.of(BACK_TO_OPERATION, READ_ACCESS_MODE, RELEASE_OPERATION);
 
-  /** The lock of the epoch is still there: the row is the one that was found wanting. */
-  private static final Script READ_STORE_AND_WITHDRAW =
+  /**
+   * Reads the store while the epoch lock is still held, so it sees the row that failed the check.
+   */
+  private static final Script READ_STORE_AND_ROLLBACK =
       Script.of(BACK_TO_CALLBACK, StoreSql.READ, BACK_TO_OPERATION, RELEASE_OPERATION);
 
-  private static final Script WITHDRAW_AND_LOOK_FOR_SCHEMA =
-      Script.of(BACK_TO_OPERATION, RELEASE_OPERATION, Statement.ofRows(select(SCHEMA_MISSING)));
+  private static final Statement READ_SCHEMA_MISSING = Statement.ofRows(select(SCHEMA_MISSING));
+  private static final Script ROLLBACK_AND_CHECK_SCHEMA =
+      Script.of(BACK_TO_OPERATION, RELEASE_OPERATION, READ_SCHEMA_MISSING);
 
   private static final Field<Boolean> SEES_WORK = sees(WORK, HandoffRowsSql.WORK_KEY, "work");
   private static final Field<Boolean> SEES_DISPATCH =
@@ -174,12 +173,10 @@ final class HandoffExitSql {
   private static final Field<Boolean> SEES_PERMIT =
       sees(PERMIT, HandoffRowsSql.PERMIT_KEY, "permit");
 
-  private static final Script LOOK_FOR_ROWS_AND_WITHDRAW =
-      Script.of(
-          BACK_TO_CALLBACK,
-          Statement.ofRows(select(SEES_WORK, SEES_DISPATCH, SEES_PERMIT)),
-          BACK_TO_OPERATION,
-          RELEASE_OPERATION);
+  private static final Statement READ_VISIBILITY =
+      Statement.ofRows(select(SEES_WORK, SEES_DISPATCH, SEES_PERMIT));
+  private static final Script READ_VISIBILITY_AND_ROLLBACK =
+      Script.of(BACK_TO_CALLBACK, READ_VISIBILITY, BACK_TO_OPERATION, RELEASE_OPERATION);
 
   private HandoffExitSql() {}
 
@@ -187,87 +184,95 @@ final class HandoffExitSql {
     return field(field(selectCount().from(table).where(key)).gt(inline(0))).as(name);
   }
 
-  /** Binds what the statements below need. */
   static Binds bind(Claim claim, HandoffSession prior, String mark) {
     return HandoffRowsSql.keys(claim)
-        .set("scopes", HandoffEntrySql.scopes(claim))
-        .set("mark", mark)
-        .set("user", prior.user())
-        .set("search_path", prior.searchPath())
-        .set("transaction_id", prior.transactionId())
-        .set("prior_scopes", prior.scopes())
-        .set("prior_marker", prior.marker());
+        .set(SCOPES, HandoffEntrySql.scopes(claim))
+        .set(MARK, mark)
+        .set(USER, prior.user())
+        .set(SEARCH_PATH, prior.searchPath())
+        .set(TRANSACTION_ID, prior.transactionId())
+        .set(PRIOR_SCOPES, prior.scopes())
+        .set(PRIOR_MARKER, prior.marker());
   }
 
   /**
-   * Checks session, lease and deadline, then releases both savepoints; all locks stay.
+   * Checks the session, lease and deadline, then releases both savepoints. Locks remain held.
    *
-   * @param keep whether the callback's writes stay
-   * @throws SQLException 22012 when a fact does not hold; no savepoint is released then
+   * @param keep whether to keep the callback's writes
+   * @throws SQLException SQLSTATE 22012 if a check fails; the savepoints then remain
    */
-  static List<Rows> check(SqlSession session, Binds binds, boolean keep) throws SQLException {
+  static Results check(SqlSession session, Binds binds, boolean keep) throws SQLException {
     return new RoundTrip()
         .add(keep ? CHECK_AND_KEEP : CHECK_AND_UNDO, binds)
         .executePrepared(session, null);
   }
 
   /**
-   * Does the same, keeps the callback's writes and commits. PostgreSQL runs the statements of a
-   * trip in order and none after a failure: when this returns, the transaction has committed.
+   * Runs the final checks and commits. PostgreSQL stops at the first error, so a normal return
+   * confirms the commit.
    */
   static void checkAndCommit(SqlSession session, Binds binds, StatementGuard guard)
       throws SQLException {
     new RoundTrip().add(CHECK_AND_COMMIT, binds).executePrepared(session, guard);
   }
 
-  /** Goes back to before a failed check, and returns the session as the callback left it. */
-  static HandoffSession look(SqlSession session) throws SQLException {
-    return HandoffSessionSql.session(send(session, LOOK, new Binds()).get(0).get(0));
+  /** Rolls back a failed check and returns the session state that the callback left. */
+  static HandoffSession readSession(SqlSession session) throws SQLException {
+    return HandoffSessionSql.session(
+        send(session, ROLLBACK_CHECK_AND_READ_SESSION, new Binds()).of(READ_SESSION).single());
   }
 
-  /** Removes what the callback wrote and every change of settings since; keeps the locks. */
+  /** Rolls back the callback's writes and settings. Locks remain held. */
   static void undo(SqlSession session, Binds binds) throws SQLException {
     send(session, UNDO, binds);
   }
 
-  /** Undoes for want of time, and returns the refusal. */
+  /** Rolls back the callback and returns whether the lease or the deadline expired. */
   static Problem refuse(SqlSession session, Binds binds) throws SQLException {
-    Rows rows = send(session, REFUSE, binds).get(0);
-    return rows.isEmpty() ? Problem.LEASE_EXPIRED : Problem.valueOf(rows.get(0).get(TIME_REFUSAL));
+    Rows rows = send(session, REFUSE, binds).of(READ_TIME_REFUSAL);
+    return rows.isEmpty()
+        ? Problem.LEASE_EXPIRED
+        : Problem.valueOf(rows.single().get(TIME_REFUSAL));
   }
 
-  /** Removes everything since the entry, locks included, when a callback has run. */
-  static void withdraw(SqlSession session, Binds binds) throws SQLException {
-    send(session, WITHDRAW_CALLBACK, binds);
+  /** Rolls back the whole call, including its locks, after the callback has run. */
+  static void rollbackCall(SqlSession session, Binds binds) throws SQLException {
+    send(session, ROLLBACK_CALL_AFTER_CALLBACK, binds);
   }
 
-  /** Removes everything since the entry, locks included, when no callback has run. */
-  static void withdraw(SqlSession session) throws SQLException {
-    send(session, WITHDRAW, new Binds());
+  /** Rolls back the whole call, including its locks, before the callback has run. */
+  static void rollbackCall(SqlSession session) throws SQLException {
+    send(session, ROLLBACK_CALL, new Binds());
   }
 
-  /** Withdraws, and tells whether the transaction is read-only, as every one of a standby is. */
-  static boolean withdrawAndFindReadOnly(SqlSession session) throws SQLException {
-    return send(session, WITHDRAW_AND_READ_ACCESS, new Binds()).get(0).get(0).get(IS_READ_ONLY);
+  /** Rolls back the call and returns whether the transaction is read-only. */
+  static boolean rollbackAndCheckReadOnly(SqlSession session) throws SQLException {
+    return send(session, ROLLBACK_AND_READ_ACCESS_MODE, new Binds())
+        .of(READ_ACCESS_MODE)
+        .single()
+        .get(IS_READ_ONLY);
   }
 
-  /** Withdraws, and returns the store; null when there is none. */
-  static @Nullable StoreRecord withdrawAndReadStore(SqlSession session) throws SQLException {
-    return StoreSql.store(send(session, READ_STORE_AND_WITHDRAW, new Binds()).get(0));
+  /** Rolls back the call and returns the store row, or null if there is none. */
+  static @Nullable StoreRecord rollbackAndReadStore(SqlSession session) throws SQLException {
+    return StoreSql.store(send(session, READ_STORE_AND_ROLLBACK, new Binds()).of(StoreSql.READ));
   }
 
-  /** Withdraws, and tells whether the schema is missing. */
-  static boolean withdrawAndLookForSchema(SqlSession session) throws SQLException {
-    return send(session, WITHDRAW_AND_LOOK_FOR_SCHEMA, new Binds())
-        .get(0)
-        .get(0)
+  /** Rolls back the call and returns whether the schema is missing. */
+  static boolean rollbackAndCheckSchemaMissing(SqlSession session) throws SQLException {
+    return send(session, ROLLBACK_AND_CHECK_SCHEMA, new Binds())
+        .of(READ_SCHEMA_MISSING)
+        .single()
         .get(SCHEMA_MISSING);
   }
 
-  /** Withdraws, and tells whether a row can be seen that was not there to be locked. */
-  static boolean withdrawAndLookFor(SqlSession session, RowRefusal absent, Claim claim)
+  /** Rolls back the call and returns whether a row that could not be locked is visible. */
+  static boolean rollbackAndCheckVisible(SqlSession session, RowRefusal absent, Claim claim)
       throws SQLException {
-    Row seen = send(session, LOOK_FOR_ROWS_AND_WITHDRAW, HandoffRowsSql.keys(claim)).get(0).get(0);
+    Row seen =
+        send(session, READ_VISIBILITY_AND_ROLLBACK, HandoffRowsSql.keys(claim))
+            .of(READ_VISIBILITY)
+            .single();
     return seen.get(
         switch (absent) {
           case WORK_NOT_FOUND -> SEES_WORK;
@@ -276,8 +281,7 @@ final class HandoffExitSql {
         });
   }
 
-  private static List<Rows> send(SqlSession session, Script script, Binds binds)
-      throws SQLException {
+  private static Results send(SqlSession session, Script script, Binds binds) throws SQLException {
     return new RoundTrip().add(script, binds).send(session, null);
   }
 }

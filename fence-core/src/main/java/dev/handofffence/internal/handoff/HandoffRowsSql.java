@@ -32,15 +32,10 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The rows that a handoff rests on: locked by key, each only if all before it hold, each with the
- * weakest lock that keeps its facts true until the caller commits (protocol section 3).
+ * The fence's lock query. Each row is locked only if the earlier checks passed, in the weakest mode
+ * that keeps its check valid until the caller commits (protocol section 3).
  */
 final class HandoffRowsSql {
-
-  private static final String SCOPE_ROW = "s";
-  private static final String WORK_ROW = "w";
-  private static final String DISPATCH_ROW = "d";
-  private static final String PERMIT_ROW = "p";
 
   private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
@@ -62,14 +57,14 @@ final class HandoffRowsSql {
           .and(PERMIT.WORK_ID.eq(WORK_ID))
           .and(PERMIT.LEASE_GENERATION.eq(LEASE_GENERATION));
 
-  /** The transaction that locked the row last, which a lock leaves in {@code xmax}. */
+  /** The last transaction that locked the permit, as recorded in {@code xmax}. */
   static final Field<Long> LAST_LOCKER =
       field(name("durable", "permit", "xmax"), SQLDataType.OTHER)
           .cast(SQLDataType.VARCHAR)
           .cast(SQLDataType.BIGINT)
           .as("last_locker");
 
-  /** The marker has the number of the epoch by now. */
+  /** The previous statement stored the epoch number in the marker setting. */
   private static final Field<Boolean> IS_OURS =
       field(
               DISPATCH
@@ -80,9 +75,13 @@ final class HandoffRowsSql {
                   .and(DISPATCH.EPOCH_NO.cast(SQLDataType.VARCHAR).eq(marker())))
           .as("is_ours");
 
+  private static final Table<?> SCOPE_ROW = scope();
+  private static final Table<?> WORK_ROW = work();
+  private static final Table<?> DISPATCH_ROW = dispatch();
   private static final Field<Boolean> DISPATCH_IS_OURS = column(DISPATCH_ROW, IS_OURS);
+  private static final Table<?> PERMIT_ROW = permit();
 
-  /** The first that applies; null when all facts hold. Computed when every lock is there. */
+  /** The first refusal that applies, or null. Evaluated after all locks are acquired. */
   static final Field<String> REFUSAL =
       when(column(SCOPE_ROW, SCOPE.DISABLED_AT).isNotNull(), refuse(RowRefusal.SCOPE_DISABLED))
           .when(column(WORK_ROW, WORK.WORK_ID).isNull(), refuse(RowRefusal.WORK_NOT_FOUND))
@@ -107,20 +106,20 @@ final class HandoffRowsSql {
           .as("refusal");
 
   /**
-   * A step that locks gives the row as it is when the lock is there, also after a wait. The step
-   * behind it looks for a key that is null where a fact does not hold: it finds no row, and waits
-   * for none. Returns no row when the scope is absent, or the store is not the runtime's.
+   * Each locking subquery returns the latest row version, even after a wait. If a check fails, the
+   * next subquery gets a null key and does not wait. Returns no row if the scope is missing or the
+   * store does not match.
    */
   static final Statement LOCK =
       Statement.ofRows(
           select(REFUSAL)
               .from(
-                  scope()
-                      .leftJoin(lateral(work()))
+                  SCOPE_ROW
+                      .leftJoin(lateral(WORK_ROW))
                       .on(trueCondition())
-                      .leftJoin(lateral(dispatch()))
+                      .leftJoin(lateral(DISPATCH_ROW))
                       .on(trueCondition())
-                      .leftJoin(lateral(permit()))
+                      .leftJoin(lateral(PERMIT_ROW))
                       .on(trueCondition())));
 
   private HandoffRowsSql() {}
@@ -138,20 +137,20 @@ final class HandoffRowsSql {
         .from(SCOPE)
         .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
         .and(marker().ne(inline("")))
-        .asTable(SCOPE_ROW);
+        .asTable("s");
   }
 
-  /** Not FOR UPDATE, so that foreign-key checks of the application do not wait for a handoff. */
+  /** FOR UPDATE would block the application's foreign key checks. */
   private static Table<? extends Record> work() {
     return select(WORK.WORK_ID, WORK.FINAL_STATE)
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
         .and(WORK.WORK_ID.eq(when(column(SCOPE_ROW, SCOPE.DISABLED_AT).isNull(), WORK_ID)))
         .forNoKeyUpdate()
-        .asTable(WORK_ROW);
+        .asTable("w");
   }
 
-  /** FOR KEY SHARE, so that the worker goes on renewing the lease while the handoff is open. */
+  /** FOR KEY SHARE lets the worker renew the lease during the handoff. */
   private static Table<? extends Record> dispatch() {
     Field<UUID> key =
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
@@ -161,7 +160,7 @@ final class HandoffRowsSql {
         .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
         .and(DISPATCH.WORK_ID.eq(key))
         .forKeyShare()
-        .asTable(DISPATCH_ROW);
+        .asTable("d");
   }
 
   private static Table<? extends Record> permit() {
@@ -171,19 +170,21 @@ final class HandoffRowsSql {
         .and(PERMIT.WORK_ID.eq(when(condition(DISPATCH_IS_OURS), WORK_ID)))
         .and(PERMIT.LEASE_GENERATION.eq(LEASE_GENERATION))
         .forNoKeyUpdate()
-        .asTable(PERMIT_ROW);
+        .asTable("p");
   }
 
-  /** Binds what finds the rows of a claim. */
   static Binds keys(Claim claim) {
-    return new Binds()
-        .set("scope_key", claim.scopeKey())
-        .set("work_id", claim.workId())
-        .set("lease_generation", claim.leaseGeneration());
+    return keys(claim.scopeKey(), claim.workId(), claim.leaseGeneration());
   }
 
-  /** Binds the keys and what the rows must say. */
+  static Binds keys(long scopeKey, UUID workId, int leaseGeneration) {
+    return new Binds()
+        .set(SCOPE_KEY, scopeKey)
+        .set(WORK_ID, workId)
+        .set(LEASE_GENERATION, leaseGeneration);
+  }
+
   static Binds bind(Claim claim) {
-    return keys(claim).set("lease_owner", claim.leaseOwner());
+    return keys(claim).set(LEASE_OWNER, claim.leaseOwner());
   }
 }

@@ -1,12 +1,12 @@
 package dev.handofffence.internal.handoff;
 
 /**
- * The caller's session, as a callback must leave it.
+ * A snapshot of the caller's session settings.
  *
- * @param scopes value of {@code durable.scopes}; empty when none is set
- * @param marker value of {@code durable.handoff}, which belongs to the fence
- * @param user current user, which {@code SET ROLE} changes
- * @param transactionId 64-bit id of the transaction
+ * @param scopes the value of {@code durable.scopes}; empty if unset
+ * @param marker the value of {@code durable.handoff}
+ * @param user the current user, which {@code SET ROLE} changes
+ * @param transactionId the 64-bit transaction id
  */
 record HandoffSession(
     String scopes,

@@ -18,9 +18,8 @@ import org.jooq.impl.SQLDataType;
 final class HandoffSessionSql {
 
   /**
-   * The fence's own setting. It is empty until the store is found to be the runtime's, then has the
-   * number of the epoch, and a random value while the callback runs: a rollback to any savepoint of
-   * the fence changes it.
+   * Tracks the progress of a call: empty until the store is verified, then the epoch number, then a
+   * random value during the callback. Rolling back to either savepoint therefore changes it.
    */
   static final String MARKER_SETTING = "durable.handoff";
 
@@ -31,39 +30,44 @@ final class HandoffSessionSql {
   static final Field<String> READ_ONLY = setting("transaction_read_only");
   static final Field<Long> TRANSACTION_ID = TransactionIdSql.assigned();
 
+  private static final Field<String> USER_COLUMN = USER.as("role_name");
+  private static final Field<String> SEARCH_PATH_COLUMN = SEARCH_PATH.as("path");
+  private static final Field<String> READ_ONLY_COLUMN = READ_ONLY.as("read_only");
+  private static final Field<String> SYNCHRONOUS_COMMIT_COLUMN =
+      setting("synchronous_commit").as("synchronous");
+  private static final Field<Long> TRANSACTION_ID_COLUMN = TRANSACTION_ID.as("transaction_id");
+
   /** The columns of a {@link HandoffSession}. */
   static final List<Field<?>> COLUMNS =
       List.of(
           SCOPES,
           MARKER,
-          USER.as("role_name"),
-          SEARCH_PATH.as("path"),
-          READ_ONLY.as("read_only"),
-          setting("synchronous_commit").as("synchronous"),
-          TRANSACTION_ID.as("transaction_id"),
+          USER_COLUMN,
+          SEARCH_PATH_COLUMN,
+          READ_ONLY_COLUMN,
+          SYNCHRONOUS_COMMIT_COLUMN,
+          TRANSACTION_ID_COLUMN,
           HandoffTimeoutsSql.ANY_UNBOUNDED);
 
   private HandoffSessionSql() {}
 
-  /** Fails with 22012 unless the condition is true: no statement behind it in the trip runs. */
+  /**
+   * Fails with SQLSTATE 22012 unless the condition is true, skipping the rest of the round trip.
+   */
   static Field<Integer> require(Condition condition) {
     return inline(1).div(when(condition, inline(1)).otherwise(inline(0)));
   }
 
-  /** Reads a row that begins with {@link #COLUMNS}. */
+  /** Reads a row that includes {@link #COLUMNS}. */
   static HandoffSession session(Row row) {
     return new HandoffSession(
-        text(row, 0),
-        text(row, 1),
-        text(row, 2),
-        text(row, 3),
-        text(row, 4),
-        text(row, 5),
-        row.get(6, Long.class),
+        row.get(SCOPES),
+        row.get(MARKER),
+        row.get(USER_COLUMN),
+        row.get(SEARCH_PATH_COLUMN),
+        row.get(READ_ONLY_COLUMN),
+        row.get(SYNCHRONOUS_COMMIT_COLUMN),
+        row.get(TRANSACTION_ID_COLUMN),
         row.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
-  }
-
-  private static String text(Row row, int column) {
-    return row.get(column, String.class);
   }
 }

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.handoff;
 
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -18,26 +17,20 @@ public record HandoffTimeouts(
   static final HandoffTimeouts UNSET = new HandoffTimeouts(null, null, null);
 
   public HandoffTimeouts {
-    requireInRange("lock", lock);
-    requireInRange("statement", statement);
-    requireInRange("idle", idle);
+    requireInRange("handoffLockTimeout", lock);
+    requireInRange("handoffStatementTimeout", statement);
+    requireInRange("handoffIdleTimeout", idle);
     Duration limit = statement == null ? DEFAULT_STATEMENT : statement;
     if (lock != null && lock.compareTo(limit) >= 0) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
-          "the handoff lock timeout is %s; it must be below the handoff statement timeout of %s"
-              .formatted(lock, limit));
+      throw Arguments.invalid(
+          "handoffLockTimeout must be less than handoffStatementTimeout (%s), but was %s"
+              .formatted(Arguments.format(limit), Arguments.format(lock)));
     }
   }
 
   private static void requireInRange(String name, @Nullable Duration timeout) {
-    if (timeout != null
-        && (timeout.compareTo(Duration.ofMillis(1)) < 0
-            || timeout.compareTo(Duration.ofDays(1)) > 0)) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
-          "the handoff %s timeout is %s; it must be between 1 ms and 1 day"
-              .formatted(name, timeout));
+    if (timeout != null) {
+      Arguments.between(name, timeout, Duration.ofMillis(1), Duration.ofDays(1));
     }
   }
 }

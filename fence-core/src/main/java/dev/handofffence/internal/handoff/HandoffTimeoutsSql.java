@@ -11,20 +11,26 @@ import static org.jooq.impl.DSL.param;
 import dev.handofffence.internal.sql.Binds;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and sets the PostgreSQL timeouts that bound a handoff (protocol section 6). */
 final class HandoffTimeoutsSql {
 
-  private static final String LOCK = "lock_timeout";
-  private static final String STATEMENT = "statement_timeout";
-  private static final String IDLE = "idle_in_transaction_session_timeout";
+  private static final Param<String> LOCK = param("lock_timeout", SQLDataType.VARCHAR);
+  private static final Param<String> STATEMENT = param("statement_timeout", SQLDataType.VARCHAR);
+  private static final Param<String> IDLE =
+      param("idle_in_transaction_session_timeout", SQLDataType.VARCHAR);
   private static final String NONE = "0";
 
   static final Field<Boolean> ANY_UNBOUNDED =
-      field(inline(NONE).in(setting(LOCK), setting(STATEMENT), setting(IDLE))).as("unbounded");
+      field(
+              inline(NONE)
+                  .in(setting(nameOf(LOCK)), setting(nameOf(STATEMENT)), setting(nameOf(IDLE))))
+          .as("unbounded");
 
   /** Takes effect with the next statement and lasts until the transaction ends. */
   static final List<Field<String>> SET =
@@ -42,14 +48,19 @@ final class HandoffTimeoutsSql {
         .set(IDLE, millis(timeouts.idle()));
   }
 
-  private static Field<String> set(String name, Duration fallback) {
-    Field<String> configured = param(name, SQLDataType.VARCHAR);
+  private static Field<String> set(Param<String> configured, Duration fallback) {
+    String name = nameOf(configured);
     return setLocally(
         name,
         coalesce(
             nullif(configured, inline(NONE)),
             nullif(setting(name), inline(NONE)),
             inline(millis(fallback))));
+  }
+
+  /** Each parameter is named after its PostgreSQL setting. */
+  private static String nameOf(Param<String> timeout) {
+    return Objects.requireNonNull(timeout.getParamName());
   }
 
   private static String millis(@Nullable Duration timeout) {

@@ -12,17 +12,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt's run of its executor: made when the pump prepares the attempt, live from the start
- * of {@link #run} until its end, and never again (protocol section 6).
+ * One call of an executor. Its fence is valid only while {@link #run} executes (protocol section
+ * 6).
  *
- * <p>{@link #run} is the only thing that brings the fence to life; a holder of the fence alone
- * cannot. Only {@link InvocationBinder} makes one.
+ * <p>Only {@link InvocationBinder} creates instances, so application code cannot activate a fence.
  */
 public final class Invocation {
 
   /**
-   * The invocation whose executor runs on this thread. It tells a fence that another live
-   * invocation has lent to this one from a fence that a helper thread of its own invocation uses.
+   * The invocation whose executor runs on this thread. Distinguishes another executor, which must
+   * not use this fence, from a helper thread, which may.
    */
   private static final ThreadLocal<@Nullable Invocation> RUNNING = new ThreadLocal<>();
 
@@ -30,9 +29,9 @@ public final class Invocation {
   private final Claim claim;
   private final StoreIdentity store;
   private final FenceSettings settings;
-  private final TransactionOutcomes outcomes;
+  private final StoreTransactionOutcomes outcomes;
   private final InvocationFence fence;
-  private final AtomicBoolean handsOff = new AtomicBoolean();
+  private final AtomicBoolean inHandoff = new AtomicBoolean();
 
   private volatile boolean prepared;
   private volatile boolean sent;
@@ -43,16 +42,8 @@ public final class Invocation {
     ENDED
   }
 
-  /**
-   * Prepares an invocation; its fence refuses until {@link #run}.
-   *
-   * @param claim the attempt that the fence speaks for
-   * @param store store and epoch that the fence must find
-   * @param settings shared by all invocations of a runtime
-   * @param outcomes proves commits
-   */
   Invocation(
-      Claim claim, StoreIdentity store, FenceSettings settings, TransactionOutcomes outcomes) {
+      Claim claim, StoreIdentity store, FenceSettings settings, StoreTransactionOutcomes outcomes) {
     this.claim = Objects.requireNonNull(claim, "claim");
     this.store = Objects.requireNonNull(store, "store");
     this.settings = Objects.requireNonNull(settings, "settings");
@@ -60,21 +51,19 @@ public final class Invocation {
     this.fence = new InvocationFence(this);
   }
 
-  /** Returns the fence of this attempt, the same at every call. */
   public HandoffFence fence() {
     return fence;
   }
 
-  /** Returns the same fence, for the handoff that commits by itself. */
+  /** Returns the fence's implementation type, for library-managed transactions. */
   InvocationFence ownFence() {
     return fence;
   }
 
   /**
-   * Runs the executor with the fence live, once.
+   * Activates the fence and calls the executor.
    *
-   * @param execution the call of the executor and nothing else
-   * @throws IllegalStateException when it ran or was ended before
+   * @throws IllegalStateException if this invocation has already run or ended
    */
   public <T> T run(Callable<T> execution) throws Exception {
     if (!phase.compareAndSet(Phase.PREPARED, Phase.LIVE)) {
@@ -90,21 +79,18 @@ public final class Invocation {
     }
   }
 
-  /**
-   * Ends the fence's life for good, also while the executor still runs: for a pump that stops
-   * waiting for it. Idempotent.
-   */
+  /** Permanently deactivates the fence, even if the executor is still running. Idempotent. */
   public void end() {
     phase.set(Phase.ENDED);
   }
 
-  /** Whether the executor runs, and this thread is not busy with another invocation's. */
+  /** Returns whether the executor is running and this thread is not in another invocation. */
   boolean isLive() {
     Invocation running = RUNNING.get();
     return phase.get() == Phase.LIVE && (running == null || running == this);
   }
 
-  /** Whether a handoff was prepared: only then a success is believed. */
+  /** Returns whether a handoff was prepared, which a non-idempotent success requires. */
   public boolean wasPrepared() {
     return prepared;
   }
@@ -113,26 +99,27 @@ public final class Invocation {
     prepared = true;
   }
 
-  /** Lets one handoff through at a time, and none after a send. */
+  /** Rejects a nested handoff and an attempt cannot hand off again after a send. */
   void beginHandoff() {
-    if (!handsOff.compareAndSet(false, true)) {
-      throw new FenceException(Problem.HANDOFF_MISUSED, "a handoff inside another one");
+    if (!inHandoff.compareAndSet(false, true)) {
+      throw new FenceException(Problem.HANDOFF_MISUSED, "handoffs cannot be nested");
     } else if (sent) {
       endHandoff();
-      throw new FenceException(Problem.HANDOFF_MISUSED, "a handoff after a send");
+      throw new FenceException(
+          Problem.HANDOFF_MISUSED, "an attempt cannot hand off again after a send");
     }
   }
 
   void endHandoff() {
-    handsOff.set(false);
+    inHandoff.set(false);
   }
 
-  /** Takes note that a send follows; called before {@link #endHandoff}. */
+  /** Records that a send follows. Must be called before {@link #endHandoff}. */
   void beginSend() {
     sent = true;
   }
 
-  TransactionOutcomes outcomes() {
+  StoreTransactionOutcomes outcomes() {
     return outcomes;
   }
 

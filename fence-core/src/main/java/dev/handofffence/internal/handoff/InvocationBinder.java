@@ -6,45 +6,43 @@ import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;
 
 /**
- * Makes the invocations of one runtime, for the pump alone (protocol section 6). On the module path
- * no application can name this class. On the class path it can, so the pump proves itself by a
- * {@link Lookup} with its private access: other code gets one through reflection only, against
- * which nothing on the class path is safe.
+ * Creates invocations for the worker only (protocol section 6). The module system hides this class
+ * from applications. On the class path, the worker authenticates with a full-privilege {@link
+ * Lookup}, which other code can obtain only through reflection.
  */
 public final class InvocationBinder {
 
-  /** By its name, because the pump depends on this package and not the other way round. */
+  /** Referenced by name to avoid a package cycle. */
   private static final String INVOKER = "dev.handofffence.internal.worker.Invoker";
 
   private final StoreIdentity store;
   private final FenceSettings settings;
-  private final TransactionOutcomes outcomes;
+  private final StoreTransactionOutcomes outcomes;
 
   private InvocationBinder(
-      StoreIdentity store, FenceSettings settings, TransactionOutcomes outcomes) {
+      StoreIdentity store, FenceSettings settings, StoreTransactionOutcomes outcomes) {
     this.store = Objects.requireNonNull(store, "store");
     this.settings = Objects.requireNonNull(settings, "settings");
     this.outcomes = Objects.requireNonNull(outcomes, "outcomes");
   }
 
   /**
-   * Opens the binder of a runtime.
+   * Creates the binder for a worker.
    *
-   * @param pump the pump's own lookup
-   * @param store store and epoch that fences must find
-   * @param settings shared by all fences of the runtime
-   * @param outcomes proves commits
-   * @throws IllegalCallerException for the lookup of anybody else
+   * @throws IllegalCallerException if the lookup does not belong to the worker's invoker
    */
   public static InvocationBinder open(
-      Lookup pump, StoreIdentity store, FenceSettings settings, TransactionOutcomes outcomes) {
-    if (!isOfThePump(pump)) {
-      throw new IllegalCallerException("Only the pump brings fences to life");
+      Lookup invoker,
+      StoreIdentity store,
+      FenceSettings settings,
+      StoreTransactionOutcomes outcomes) {
+    if (!isInvoker(invoker)) {
+      throw new IllegalCallerException("Only the worker can create invocations");
     }
     return new InvocationBinder(store, settings, outcomes);
   }
 
-  private static boolean isOfThePump(Lookup lookup) {
+  private static boolean isInvoker(Lookup lookup) {
     Class<?> owner = lookup.lookupClass();
     return lookup.hasFullPrivilegeAccess()
         && owner.getName().equals(INVOKER)
@@ -52,14 +50,12 @@ public final class InvocationBinder {
   }
 
   /**
-   * Prepares an invocation; its fence refuses until {@link Invocation#run}. The first one opens a
-   * connection of the runtime, to see where it leads.
+   * Creates an inactive invocation. The first call opens a connection to discover the endpoints.
    *
-   * @param claim the attempt that the fence speaks for
-   * @throws dev.handofffence.FenceException DUR103 when there is no connection
+   * @throws dev.handofffence.FenceException DUR103 if no connection is available
    */
   public Invocation prepare(Claim claim) {
-    settings.endpoints().complete();
+    settings.endpoints().discover();
     return new Invocation(claim, store, settings, outcomes);
   }
 }

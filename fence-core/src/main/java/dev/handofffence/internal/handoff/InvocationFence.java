@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jooq.Configuration;
 
-/** The fence of one invocation: lets one call at a time through, while the invocation lives. */
+/** The fence of one invocation. Allows one call at a time while the invocation is live. */
 final class InvocationFence implements HandoffFence {
 
   final Invocation invocation;
@@ -82,7 +82,7 @@ final class InvocationFence implements HandoffFence {
   @Override
   public void requireCommitted(HandoffResult handoff) {
     if (!(handoff instanceof HandoffDecision decision)) {
-      throw new IllegalArgumentException("A result of this library's fence is needed");
+      throw new IllegalArgumentException("handoff must be a result of HandoffFence.execute()");
     }
     if (!decision.isCommitted()) {
       invocation.outcomes().requireCommitted(decision.transactionId());
@@ -97,7 +97,7 @@ final class InvocationFence implements HandoffFence {
       throws X {
     if (!busy.compareAndSet(false, true)) {
       throw new IllegalStateException(
-          "Another call of this fence has not returned yet; calls may follow each other only");
+          "Another call to this fence is in progress. Calls must not overlap or be nested.");
     }
     try {
       if (!invocation.isLive()) {
@@ -127,7 +127,7 @@ final class InvocationFence implements HandoffFence {
                   : owner,
               token,
               new StatementGuard(QueryCanceler.INSTANCE),
-              new Restoration(transaction.session()),
+              new Cleanup(transaction.session()),
               callCount,
               Long.toHexString(ThreadLocalRandom.current().nextLong()));
       OperationResult<HandoffResult> result = new HandoffCall<>(context, callback).run();

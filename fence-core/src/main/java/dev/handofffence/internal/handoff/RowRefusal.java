@@ -2,12 +2,12 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.Problem;
 
-/** Refusals by the locked rows of a handoff, in the order of protocol section 6. */
+/** Refusals determined by the locked rows, in the order of protocol section 6. */
 enum RowRefusal {
   SCOPE_DISABLED(Problem.SCOPE_DISABLED),
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND),
   WORK_FAILED_OR_CANCELED(Problem.WORK_TERMINAL),
-  /** The dispatch row exists until the Work has ended: it has succeeded. */
+  /** A job with neither a dispatch row nor a final state has succeeded. */
   DISPATCH_ABSENT(Problem.WORK_TERMINAL),
   CLAIM_LOST(Problem.CLAIM_LOST),
   PERMIT_ABSENT(Problem.PERMIT_INVALID),
@@ -26,8 +26,8 @@ enum RowRefusal {
     return problem;
   }
 
-  /** Whether a row was not there to be locked. */
-  boolean isOfAnAbsentRow() {
+  /** Returns whether the lock query found no row. */
+  boolean isMissingRow() {
     return this == WORK_NOT_FOUND || this == DISPATCH_ABSENT || this == PERMIT_ABSENT;
   }
 }

@@ -1,9 +1,10 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.Problem;
 import dev.handofffence.TransactionOutcome;
-import dev.handofffence.internal.handoff.TransactionOutcomeSql.Answer;
+import dev.handofffence.internal.handoff.TransactionOutcomeSql.ServerStatus;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.SqlSession;
 import dev.handofffence.internal.store.StoreCheck;
@@ -16,74 +17,92 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the store itself, each time on a connection that had no part in the transaction. */
-public final class StoreTransactionOutcomes implements TransactionOutcomes {
+/**
+ * Verifies commits on a fresh connection to the primary (protocol section 6). Thread-safe.
+ *
+ * <p>{@code Connection.commit()} is not enough: it returns normally if PostgreSQL rolled back after
+ * a swallowed error, and it throws if only the response to a successful commit was lost.
+ */
+public final class StoreTransactionOutcomes {
 
-  private static final String NEVER_GIVEN_OUT = "22023";
+  private static final String UNASSIGNED_TRANSACTION_ID = "22023";
 
   private final DataSource runtime;
   private final StoreIdentity store;
 
-  /** Opens nothing. */
   public StoreTransactionOutcomes(DataSource runtime, StoreIdentity store) {
     this.runtime = Objects.requireNonNull(runtime, "runtime");
     this.store = Objects.requireNonNull(store, "store");
   }
 
-  @Override
-  public TransactionOutcome outcomeOf(TransactionId transaction) {
+  /** Throws {@link HandoffNotCommittedException} unless the commit is verified. */
+  void requireCommitted(TransactionId transaction) {
+    TransactionOutcome outcome = outcomeOf(transaction);
+    if (outcome != TransactionOutcome.COMMITTED) {
+      throw new HandoffNotCommittedException(outcome);
+    }
+  }
+
+  /**
+   * Queries the outcome of a handoff's transaction.
+   *
+   * @throws FenceException DUR103 if the store is unreachable, DUR115 if it is another store or a
+   *     standby, DUR108 if the epoch differs
+   */
+  TransactionOutcome outcomeOf(TransactionId transaction) {
     requireOwn(transaction.store());
-    Answer answer =
+    ServerStatus result =
         AutocommitConnection.withAnyIsolation(
             runtime,
             "Resolving a transaction's outcome",
             connection ->
-                new Restoration(SqlSession.of(connection))
-                    .send(session -> ask(session.connection(), transaction)));
-    requireAuthority(answer);
-    return outcome(answer, transaction);
+                new Cleanup(SqlSession.of(connection))
+                    .send(session -> query(session.connection(), transaction)));
+    requireAuthority(result);
+    return outcome(result, transaction);
   }
 
   private void requireOwn(StoreIdentity transactions) {
     if (!transactions.storeId().equals(store.storeId())) {
-      throw new FenceException(Problem.STORE_MISMATCH, "a transaction of another store");
+      throw new FenceException(Problem.STORE_MISMATCH, "the transaction belongs to another store");
     }
     if (!transactions.epoch().equals(store.epoch())) {
-      throw new FenceException(Problem.EPOCH_MISMATCH, "a transaction of another epoch");
+      throw new FenceException(Problem.EPOCH_MISMATCH, "the transaction belongs to another epoch");
     }
   }
 
-  /** After a restore the server may never have heard of the id; the store row says so first. */
-  private static Answer ask(Connection connection, TransactionId transaction) throws SQLException {
+  /** A restored server may not know the id. A store or epoch mismatch then takes precedence. */
+  private static ServerStatus query(Connection connection, TransactionId transaction)
+      throws SQLException {
     try {
-      return TransactionOutcomeSql.ask(connection, transaction);
+      return TransactionOutcomeSql.query(connection, transaction);
     } catch (SQLException e) {
-      if (NEVER_GIVEN_OUT.equals(e.getSQLState())) {
+      if (UNASSIGNED_TRANSACTION_ID.equals(e.getSQLState())) {
         return TransactionOutcomeSql.identify(connection);
       }
       throw e;
     }
   }
 
-  private void requireAuthority(Answer answer) {
-    Optional<Problem> problem = StoreCheck.problem(answer.store(), store);
+  private void requireAuthority(ServerStatus result) {
+    Optional<Problem> problem = StoreCheck.problem(result.store(), store);
     if (problem.isPresent()) {
       throw new FenceException(problem.get());
     }
-    if (answer.inRecovery()) {
+    if (result.inRecovery()) {
       throw new FenceException(
           Problem.STORE_MISMATCH, "the server is a read-only standby: connect to the primary");
     }
   }
 
-  private static TransactionOutcome outcome(Answer answer, TransactionId transaction) {
-    TransactionOutcome ofAll = outcome(answer.status());
-    if (ofAll != TransactionOutcome.COMMITTED) {
-      return ofAll;
+  private static TransactionOutcome outcome(ServerStatus result, TransactionId transaction) {
+    TransactionOutcome topLevel = outcome(result.status());
+    if (topLevel != TransactionOutcome.COMMITTED) {
+      return topLevel;
     }
-    // After a crash another transaction may have got the id. It has not locked the permit.
-    return answer.lastLocker() == transaction.lastLocker()
-        ? outcome(answer.handoffStatus()) // the caller may have rolled back to a savepoint
+    // A transaction that reused the id after a crash will not have locked the permit.
+    return result.lastLocker() == transaction.lastLocker()
+        ? outcome(result.handoffStatus()) // the caller may have rolled back to a savepoint
         : TransactionOutcome.UNKNOWN;
   }
 

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.handoff;
 
-import dev.handofffence.FenceException;
 import dev.handofffence.internal.jdbc.CallersTransaction;
 import java.lang.module.ModuleDescriptor.Version;
 import java.sql.Connection;
@@ -11,31 +10,28 @@ import org.postgresql.core.TransactionState;
 import org.postgresql.jdbc.AutoSave;
 
 /**
- * Checks, without a statement, that a connection has a transaction in which the fence can work. The
- * isolation is the server's to know; the entry reads it.
+ * Validates the caller's connection without a round trip. {@link HandoffEntry} checks the isolation
+ * level on the server.
  */
 final class TransactionCheck {
 
-  /** Its autosave no longer breaks savepoints that are set by SQL. */
+  /** In older drivers, autosave breaks savepoints that were set with SQL. */
   private static final Version MIN_AUTOSAVE_DRIVER = Version.parse("42.7.10");
 
   private TransactionCheck() {}
 
-  /**
-   * Refuses what cannot work.
-   *
-   * @throws FenceException DUR101 or DUR115
-   */
+  /** Throws DUR101 for an unusable transaction and DUR115 for an unknown endpoint. */
   static void check(BorrowedConnection transaction, FenceSettings settings) throws SQLException {
     Connection connection = transaction.connection();
     CallersTransaction.require(connection);
     refuse(
-        !connection.isWrapperFor(BaseConnection.class), "the connection is not the driver's own");
+        !connection.isWrapperFor(BaseConnection.class),
+        "the connection does not unwrap to a pgjdbc connection");
     checkDriver(connection, transaction.driverConnection());
     refuse(
         connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED,
         "an earlier error has aborted the transaction");
-    refuse(!transaction.isTheOnlyOne(), "the Configuration yields another connection each time");
+    refuse(!transaction.isPinned(), "the Configuration yields another connection each time");
     settings.endpoints().require(connection);
   }
 
@@ -43,7 +39,7 @@ final class TransactionCheck {
     refuse(
         driver.getAutosave() != AutoSave.NEVER
             && !supportsAutosave(connection.getMetaData().getDriverVersion()),
-        "autosave is on, with which drivers before 42.7.10 break savepoints");
+        "autosave requires pgjdbc 42.7.10 or later");
   }
 
   private static boolean supportsAutosave(String driverVersion) {

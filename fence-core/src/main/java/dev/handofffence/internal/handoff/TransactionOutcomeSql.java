@@ -9,9 +9,9 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -20,24 +20,25 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** Asks what became of a transaction, together with whom is asked. */
+/** Queries the status of a transaction and the identity of the server. */
 final class TransactionOutcomeSql {
 
   private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
+  private static final Param<String> TRANSACTION_ID = param("transaction_id", SQLDataType.VARCHAR);
+  private static final Param<String> HANDOFF_ID = param("handoff_id", SQLDataType.VARCHAR);
 
   private static final Field<Boolean> IN_RECOVERY =
       SessionSettings.function("pg_is_in_recovery", SQLDataType.BOOLEAN).as("in_recovery");
 
-  private static final Field<String> STATUS = status("transaction_id").as("status");
-  private static final Field<String> HANDOFF_STATUS = status("handoff_id").as("handoff_status");
+  private static final Field<String> STATUS = status(TRANSACTION_ID).as("status");
+  private static final Field<String> HANDOFF_STATUS = status(HANDOFF_ID).as("handoff_status");
 
-  /** -1 when there is no permit any more. */
+  /** -1 if the permit no longer exists. */
   private static final Field<Long> LAST_LOCKER =
       coalesce(
               field(
@@ -45,69 +46,66 @@ final class TransactionOutcomeSql {
               inline(-1L))
           .as("last_locker");
 
-  private static final Script IDENTIFY =
-      Script.of(StoreSql.READ, Statement.ofRows(select(IN_RECOVERY)));
+  private static final Statement READ_RECOVERY = Statement.ofRows(select(IN_RECOVERY));
+  private static final Statement READ_STATUS =
+      Statement.ofRows(select(STATUS, HANDOFF_STATUS, LAST_LOCKER));
 
-  private static final Script ASK =
+  private static final Script IDENTIFY = Script.of(StoreSql.READ, READ_RECOVERY);
+
+  private static final Script QUERY =
       Script.of(
-          Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES))),
-          Statement.ofRows(select(STATUS, HANDOFF_STATUS, LAST_LOCKER)));
+          Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES))), READ_STATUS);
 
   private TransactionOutcomeSql() {}
 
-  private static Field<String> status(String parameter) {
-    Param<String> id = param(parameter, SQLDataType.VARCHAR);
+  private static Field<String> status(Param<String> id) {
     return field("pg_catalog.pg_xact_status({0}::text::xid8)", SQLDataType.VARCHAR, id);
   }
 
   /**
-   * Answer of a server about a transaction.
+   * The query result.
    *
-   * @param status as PostgreSQL words it; null when it no longer remembers, or was not asked
-   * @param handoffStatus that of the savepoint in which the handoff locked its permit
-   * @param lastLocker what the permit names as its last locker; -1 when there is none, or it was
-   *     not asked
+   * @param status the transaction's {@code pg_xact_status}, or null if unknown
+   * @param handoffStatus the status of the subtransaction that locked the permit
+   * @param lastLocker the permit's {@code xmax}, or -1 if unknown
    */
-  record Answer(
+  record ServerStatus(
       @Nullable StoreRecord store,
       boolean inRecovery,
       @Nullable String status,
       @Nullable String handoffStatus,
       long lastLocker) {}
 
-  /** Asks in one round trip. Fails with 22023 for an id that the server has never given out. */
-  static Answer ask(Connection connection, TransactionId transaction) throws SQLException {
+  /** Takes one round trip. Fails with SQLSTATE 22023 if the server never assigned the id. */
+  static ServerStatus query(Connection connection, TransactionId transaction) throws SQLException {
     long scopeKey = ScopeKey.of(transaction.scope());
     Binds binds =
-        new Binds()
-            .set("scopes", "{" + scopeKey + "}")
-            .set("scope_key", scopeKey)
-            .set("work_id", transaction.workId())
-            .set("lease_generation", transaction.leaseGeneration())
-            .set("transaction_id", Long.toUnsignedString(transaction.value()))
-            .set("handoff_id", Long.toUnsignedString(handoffId(transaction)));
-    List<Rows> rows =
-        new RoundTrip().add(IDENTIFY, new Binds()).add(ASK, binds).send(connection, null);
-    Row answer = rows.get(2).get(0);
-    return answer(rows, answer.get(STATUS), answer.get(HANDOFF_STATUS), answer.get(LAST_LOCKER));
+        HandoffRowsSql.keys(scopeKey, transaction.workId(), transaction.leaseGeneration())
+            .set(SCOPES, "{" + scopeKey + "}")
+            .set(TRANSACTION_ID, Long.toUnsignedString(transaction.value()))
+            .set(HANDOFF_ID, Long.toUnsignedString(handoffId(transaction)));
+    Results rows =
+        new RoundTrip().add(IDENTIFY, new Binds()).add(QUERY, binds).send(connection, null);
+    Row result = rows.of(READ_STATUS).single();
+    return result(rows, result.get(STATUS), result.get(HANDOFF_STATUS), result.get(LAST_LOCKER));
   }
 
-  /** A row has the lower 32 bits of an id. That of a savepoint is above its transaction's. */
+  /** Widens the 32-bit {@code xmax}. A subtransaction's id is always above its parent's. */
   private static long handoffId(TransactionId transaction) {
     return transaction.value() + ((transaction.lastLocker() - transaction.value()) & 0xFFFFFFFFL);
   }
 
-  /** Asks only who answers. */
-  static Answer identify(Connection connection) throws SQLException {
-    return answer(
+  /** Queries only the identity of the server. */
+  static ServerStatus identify(Connection connection) throws SQLException {
+    return result(
         new RoundTrip().add(IDENTIFY, new Binds()).send(connection, null), null, null, -1);
   }
 
-  private static Answer answer(
-      List<Rows> rows, @Nullable String status, @Nullable String handoffStatus, long lastLocker) {
-    return new Answer(
-        StoreSql.store(rows.get(0)),
-        rows.get(1).get(0).get(IN_RECOVERY),
+  private static ServerStatus result(
+      Results rows, @Nullable String status, @Nullable String handoffStatus, long lastLocker) {
+    return new ServerStatus(
+        StoreSql.store(rows.of(StoreSql.READ)),
+        rows.of(READ_RECOVERY).single().get(IN_RECOVERY),
         status,
         handoffStatus,
         lastLocker);

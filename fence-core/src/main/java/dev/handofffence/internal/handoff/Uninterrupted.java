@@ -3,13 +3,11 @@ package dev.handofffence.internal.handoff;
 import java.sql.SQLException;
 
 /**
- * Sends the fence's own statements with the thread's interrupt flag taken off, and puts it back: on
- * a virtual thread the driver would answer it by closing the socket, and the caller's transaction
- * would be lost.
+ * Clears the interrupt flag while the fence's statements run, then restores it. On a virtual
+ * thread, the flag would close the socket and lose the caller's transaction.
  */
 final class Uninterrupted {
 
-  /** Statements of one network round trip. */
   @FunctionalInterface
   interface Statements<T> {
     T send() throws SQLException;

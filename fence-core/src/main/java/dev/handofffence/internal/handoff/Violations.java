@@ -4,7 +4,7 @@ import dev.handofffence.HandoffViolationException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a callback has left the session as it was. */
+/** Detects session changes that a callback must not make. */
 final class Violations {
 
   private Violations() {}
@@ -13,12 +13,7 @@ final class Violations {
     return violation("swallowed an SQL error", cause);
   }
 
-  /**
-   * Compares the session at the entry with that after the callback.
-   *
-   * @param scopes the scopes that the fence had set
-   * @param mark the marker that the fence had set
-   */
+  /** Returns the first difference from the earlier session or from the values the fence set. */
   static Optional<HandoffViolationException> of(
       HandoffSession before, HandoffSession after, String scopes, String mark) {
     if (!after.scopes().equals(scopes)) {

@@ -1,4 +1,4 @@
-/** The fence itself, and the invocation that it speaks for. */
+/** The handoff fence and the invocation to which it is bound. */
 @NullMarked
 package dev.handofffence.internal.handoff;
 

@@ -21,12 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The order of locks is native before application, everywhere. A writer that takes the
- * application's rows first and then meets the fence deadlocks with one that keeps the order:
- * PostgreSQL ends one of them, and it is told so as 40P01. With the order kept on both sides there
- * is no deadlock.
+ * Fence locks must precede application locks. A writer that reverses the order can deadlock and
+ * gets SQLSTATE 40P01. Writers that keep the order never deadlock.
  *
- * <p>{@code -Dfence.deadlock.rounds=10000} for the full count.
+ * <p>Use {@code -Dfence.deadlock.rounds=10000} for a longer run.
  */
 class DeadlockPairTest extends HandoffFixture {
 
@@ -36,28 +34,28 @@ class DeadlockPairTest extends HandoffFixture {
   private static final String LOCK_AUTHORITY =
       "SELECT 1 FROM app.authority WHERE operation = 'send' FOR UPDATE";
 
-  private CallerSession nativeFirst;
+  private CallerSession fenceFirst;
   private CallerSession applicationFirst;
 
   @BeforeEach
   void openSessions() throws SQLException {
     database.execute(
         "TRUNCATE app.ledger; INSERT INTO app.authority VALUES ('send', true) ON CONFLICT DO NOTHING");
-    nativeFirst = patientSession();
-    applicationFirst = patientSession();
+    fenceFirst = openSession();
+    applicationFirst = openSession();
   }
 
   @AfterEach
   void closeSessions() throws SQLException {
-    nativeFirst.close();
+    fenceFirst.close();
     applicationFirst.close();
   }
 
   @Test
   void applicationFirstCallOfTheFence_isThe40P01OfTheFence() throws Exception {
-    looksForDeadlocks(applicationFirst);
+    detectDeadlocksFirst(applicationFirst);
     applicationFirst.execute(LOCK_AUTHORITY);
-    var other = Background.start(() -> handOff(nativeFirst));
+    var other = Background.start(() -> handOff(fenceFirst));
     Waits.untilBlockedBy(database, applicationFirst.backend());
 
     assertThatThrownBy(() -> handOff(applicationFirst))
@@ -69,9 +67,9 @@ class DeadlockPairTest extends HandoffFixture {
   }
 
   @Test
-  void nativeFirstCallbackThatMeetsIt_isThe40P01OfTheCallback() throws Exception {
-    looksForDeadlocks(nativeFirst);
-    int nativeBackend = nativeFirst.backend();
+  void fenceFirstCallbackThatMeetsIt_isThe40P01OfTheCallback() throws Exception {
+    detectDeadlocksFirst(fenceFirst);
+    int fenceBackend = fenceFirst.backend();
     applicationFirst.execute(LOCK_AUTHORITY);
     CountDownLatch inCallback = new CountDownLatch(1);
     CountDownLatch otherWaits = new CountDownLatch(1);
@@ -79,7 +77,7 @@ class DeadlockPairTest extends HandoffFixture {
         Background.start(
             () ->
                 work.handOff(
-                    nativeFirst.connection(),
+                    fenceFirst.connection(),
                     (tx, token) -> {
                       inCallback.countDown();
                       otherWaits.await();
@@ -88,27 +86,27 @@ class DeadlockPairTest extends HandoffFixture {
                     CancellationToken.none()));
     inCallback.await();
     var other = Background.start(() -> handOff(applicationFirst));
-    Waits.untilBlockedBy(database, nativeBackend);
+    Waits.untilBlockedBy(database, fenceBackend);
     otherWaits.countDown();
 
     assertThatThrownBy(first::result)
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(DEADLOCK_DETECTED));
-    nativeFirst.connection().rollback();
+    fenceFirst.connection().rollback();
     assertThat(other.result()).isTrue();
   }
 
-  /** Two handoffs and a writer of the same rows, all of them native first. */
+  /** Two handoffs and another writer contend for the same rows in the correct order. */
   @Test
-  void nativeFirstOnEverySide_neverDeadlocks() throws Exception {
+  void fenceFirstOnEverySide_neverDeadlocks() throws Exception {
     PermittedWork second = PermittedWork.create(database);
     AtomicInteger rounds = new AtomicInteger();
-    try (CallerSession writer = patientSession()) {
+    try (CallerSession writer = openSession()) {
       List<Background<Integer>> workers =
           List.of(
-              Background.start(() -> inTurns(rounds, nativeFirst, this::handOff)),
-              Background.start(() -> inTurns(rounds, applicationFirst, s -> handOff(s, second))),
-              Background.start(() -> inTurns(rounds, writer, this::changeWorkAndAuthority)));
+              Background.start(() -> repeat(rounds, fenceFirst, this::handOff)),
+              Background.start(() -> repeat(rounds, applicationFirst, s -> handOff(s, second))),
+              Background.start(() -> repeat(rounds, writer, this::changeWorkAndAuthority)));
       int done = 0;
       for (Background<Integer> worker : workers) {
         done += worker.result();
@@ -117,17 +115,16 @@ class DeadlockPairTest extends HandoffFixture {
     }
   }
 
-  /** One transaction of a session. */
-  private interface Turn {
-    void take(CallerSession session) throws Exception;
+  private interface Round {
+    void run(CallerSession session) throws Exception;
   }
 
-  private static int inTurns(AtomicInteger rounds, CallerSession session, Turn turn)
+  private static int repeat(AtomicInteger rounds, CallerSession session, Round round)
       throws Exception {
-    looksForDeadlocks(session);
+    detectDeadlocksFirst(session);
     int own = 0;
     for (; rounds.getAndIncrement() < ROUNDS; own++) {
-      turn.take(session);
+      round.run(session);
       session.commit();
     }
     return own;
@@ -137,7 +134,7 @@ class DeadlockPairTest extends HandoffFixture {
     return handOff(session, work);
   }
 
-  /** Native before application: the fence's locks, then the callback's. */
+  /** Acquires the fence's locks, then the callback's. */
   private boolean handOff(CallerSession session, PermittedWork job) throws Exception {
     // Calls of one fence cannot overlap, so each session gets its own invocation of the claim.
     Invocation invocation = Invocations.of(database, job);
@@ -154,23 +151,23 @@ class DeadlockPairTest extends HandoffFixture {
         .handoffPrepared();
   }
 
-  /** A writer of the application that also changes the Work, for instance to cancel it. */
+  /** Locks the job, as a cancellation would, and then an application row. */
   private void changeWorkAndAuthority(CallerSession session) throws SQLException {
     session.execute("SELECT set_config('durable.scopes', '" + work.scopes() + "', true)");
     session.execute("SELECT 1 FROM durable.work WHERE " + work.key() + " FOR NO KEY UPDATE");
     session.execute("UPDATE app.authority SET allowed = true WHERE operation = 'send'");
   }
 
-  /** A session of the runtime role that leaves it to others to find a deadlock. */
-  private CallerSession patientSession() throws SQLException {
+  /** Opens a session with a long deadlock timeout, so that it is not the victim. */
+  private CallerSession openSession() throws SQLException {
     CallerSession session = CallerSession.open(database.superuser());
     session.execute("SET deadlock_timeout = '1min'; SET ROLE " + DurableDatabase.RUNTIME);
     session.commit();
     return session;
   }
 
-  /** The session finds the deadlock that its own wait completes, and is the one that is ended. */
-  private static void looksForDeadlocks(CallerSession session) throws SQLException {
+  /** Makes the session detect a deadlock first and become its victim. */
+  private static void detectDeadlocksFirst(CallerSession session) throws SQLException {
     session.execute(
         "RESET ROLE; SET deadlock_timeout = '10ms'; SET ROLE " + DurableDatabase.RUNTIME);
     session.commit();

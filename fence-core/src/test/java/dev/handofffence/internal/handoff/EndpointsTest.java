@@ -12,23 +12,22 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** Which endpoints belong to a runtime. */
 class EndpointsTest {
 
-  /** After a failover every handoff was refused until the process was started again. */
+  /** Handoffs must recover from a failover without a process restart. */
   @Test
-  void dataSourceThatLeadsToAnotherServer_isAskedAgainAfterOneRefusal() throws SQLException {
+  void dataSourceThatLeadsToAnotherServer_isRediscoveredAfterOneRefusal() throws SQLException {
     try (Store store = new Store();
         WireProxy first = store.database.proxy();
         WireProxy second = store.database.proxy()) {
       PGSimpleDataSource runtime = through(store, first);
       Endpoints endpoints = new Endpoints(runtime, Set.of());
-      endpoints.complete();
+      endpoints.discover();
       runtime.setPortNumbers(through(store, second).getPortNumbers());
       try (Connection connection = runtime.getConnection()) {
         assertThatThrownBy(() -> endpoints.require(connection)).isInstanceOf(FenceException.class);
 
-        endpoints.complete();
+        endpoints.discover();
 
         endpoints.require(connection);
       }

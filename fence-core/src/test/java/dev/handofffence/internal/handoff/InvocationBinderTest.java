@@ -2,7 +2,6 @@ package dev.handofffence.internal.handoff;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.TransactionOutcome;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodHandles.Lookup;
@@ -11,34 +10,32 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/**
- * On the class path, where these tests run, every public class can be named: the binder is shut.
- */
+/** Application code cannot create invocations, even on the class path. */
 class InvocationBinderTest {
 
   private static final StoreIdentity STORE =
       new StoreIdentity(UUID.randomUUID(), UUID.randomUUID());
 
   @Test
-  void anApplicationsLookup_opensNothing() {
-    assertIsShutTo(MethodHandles.lookup());
+  void anApplicationsLookup_isRejected() {
+    assertRejected(MethodHandles.lookup());
   }
 
   @Test
-  void lookupThatAnApplicationHasTurnedToThePump_opensNothing() throws Exception {
-    Class<?> pump = Class.forName("dev.handofffence.internal.worker.Invoker");
-    assertIsShutTo(MethodHandles.lookup().in(pump));
-    assertIsShutTo(MethodHandles.publicLookup().in(pump));
+  void lookupThatAnApplicationHasTurnedToTheWorker_isRejected() throws Exception {
+    Class<?> invoker = Class.forName("dev.handofffence.internal.worker.Invoker");
+    assertRejected(MethodHandles.lookup().in(invoker));
+    assertRejected(MethodHandles.publicLookup().in(invoker));
   }
 
-  private static void assertIsShutTo(Lookup caller) {
+  private static void assertRejected(Lookup caller) {
     assertThatThrownBy(
             () ->
                 InvocationBinder.open(
                     caller,
                     STORE,
                     FenceSettings.of(new PGSimpleDataSource(), Set.of()),
-                    transaction -> TransactionOutcome.COMMITTED))
+                    new StoreTransactionOutcomes(new PGSimpleDataSource(), STORE)))
         .isInstanceOf(IllegalCallerException.class);
   }
 }

@@ -2,7 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import static dev.handofffence.fixture.ApplicationSchema.mark;
 import static dev.handofffence.fixture.ApplicationSchema.record;
-import static dev.handofffence.handoff.InactiveFence.assertDead;
+import static dev.handofffence.handoff.InactiveFence.assertInactive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Test;
 class InvocationTest extends HandoffFixture {
 
   @Test
-  void fence_isDeadBeforeTheExecutorRuns() throws Exception {
-    assertDead(Invocations.of(database, work).fence());
+  void fence_isInactiveBeforeTheExecutorRuns() throws Exception {
+    assertInactive(Invocations.of(database, work).fence());
   }
 
   @Test
-  void fence_isDeadOnceThePumpHasEndedTheInvocation() throws Exception {
+  void fence_isInactiveOnceTheWorkerHasEndedTheInvocation() throws Exception {
     Invocation invocation = Invocations.of(database, work);
     invocation.run(
         () -> {
           invocation.end();
-          assertDead(invocation.fence());
+          assertInactive(invocation.fence());
           return true;
         });
   }
@@ -37,7 +37,7 @@ class InvocationTest extends HandoffFixture {
     Invocation invocation = Invocations.of(database, work);
     invocation.run(() -> true);
     assertThatThrownBy(() -> invocation.run(() -> true)).isInstanceOf(IllegalStateException.class);
-    assertDead(invocation.fence());
+    assertInactive(invocation.fence());
   }
 
   @Test

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Makes invocations for tests, from inside the package, without a pump. */
+/** Creates invocations without a worker, for tests of internals. */
 public final class Invocations {
 
   private static final Map<String, FenceSettings> SETTINGS = new ConcurrentHashMap<>();
@@ -29,12 +29,12 @@ public final class Invocations {
     FenceSettings settings =
         SETTINGS.computeIfAbsent(
             database.name(), name -> FenceSettings.of(database.runtime(), Set.of()));
-    settings.endpoints().complete();
+    settings.endpoints().discover();
     return new Invocation(
         claim, store, settings, new StoreTransactionOutcomes(database.runtime(), store));
   }
 
-  /** Lets a success be believed although the fence was not asked. */
+  /** Marks the invocation as prepared without calling the fence. */
   public static void assumePrepared(HandoffFence fence) {
     ((InvocationFence) fence).invocation.prepared();
   }

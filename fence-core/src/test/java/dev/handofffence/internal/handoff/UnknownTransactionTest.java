@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class UnknownTransactionTest {
 
   private static DurableDatabase database;
-  private static TransactionOutcomes outcomes;
+  private static StoreTransactionOutcomes outcomes;
 
   @BeforeAll
   static void createDatabase() {
@@ -34,7 +34,7 @@ class UnknownTransactionTest {
   }
 
   @Test
-  void idFromTheFuture_isNoLongerKnown() { // as after a restore
+  void idFromTheFuture_isUnknown() {
     TransactionId id = unknownTransaction(database.store(), (1L << 40) + 5_000);
     assertThat(outcomes.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
   }
@@ -49,7 +49,8 @@ class UnknownTransactionTest {
   @Test
   void rotatedEpoch_isRefused() {
     try (DurableDatabase rotated = DurableDatabase.create()) {
-      TransactionOutcomes before = new StoreTransactionOutcomes(rotated.runtime(), rotated.store());
+      StoreTransactionOutcomes before =
+          new StoreTransactionOutcomes(rotated.runtime(), rotated.store());
       rotated.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
       assertThatThrownBy(() -> before.outcomeOf(unknownTransaction(rotated.store(), 1L << 40)))
           .isInstanceOfSatisfying(

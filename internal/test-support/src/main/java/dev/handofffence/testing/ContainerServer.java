@@ -9,7 +9,7 @@ import org.testcontainers.DockerClientFactory;
 import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
-/** A server in a container of its own, removed with the JVM. */
+/** A PostgreSQL container that is removed when the JVM exits. */
 final class ContainerServer implements Server {
 
   private final PostgreSQLContainer container;
@@ -22,11 +22,7 @@ final class ContainerServer implements Server {
     this.wasCached = wasCached;
   }
 
-  /**
-   * Starts a container.
-   *
-   * @param name of the image, with its tag or digest
-   */
+  /** Starts a container from an image name with a tag or digest. */
   static ContainerServer start(String name) {
     DockerImageName image = DockerImageName.parse(name);
     boolean wasCached = isCached(image);
@@ -53,9 +49,7 @@ final class ContainerServer implements Server {
     }
   }
 
-  /**
-   * Whether Docker answers; where no trace of one is found it is not asked, which takes seconds.
-   */
+  /** Returns whether Docker is available. Skips the slow probe if Docker is not installed. */
   static boolean isPossible() {
     Path home = Path.of(System.getProperty("user.home", ""));
     boolean trace =
@@ -80,7 +74,7 @@ final class ContainerServer implements Server {
   }
 
   @Override
-  public boolean isThrownAway() {
+  public boolean isDisposable() {
     return true;
   }
 

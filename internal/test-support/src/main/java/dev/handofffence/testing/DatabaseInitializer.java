@@ -3,16 +3,15 @@ package dev.handofffence.testing;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
-/** Fills an empty database that later databases are copied from, with a migration for instance. */
+/** Initializes a template database, for example by running migrations. */
 @FunctionalInterface
 public interface DatabaseInitializer {
 
   /**
-   * Fills the database. Every connection must be closed on return: PostgreSQL copies no database
-   * that a session is connected to.
+   * Initializes the database. Must close all connections, or PostgreSQL cannot copy it.
    *
-   * @param superuser connects to the database to fill
-   * @throws SQLException if that fails; the template is then made anew at the next request
+   * @param superuser a data source for the template
+   * @throws SQLException on failure; the next request recreates the template
    */
   void initialize(DataSource superuser) throws SQLException;
 }

@@ -11,13 +11,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One direction of a line with latency: what is written arrives a fixed time later, however much is
- * under way.
- */
+/** An output stream that adds fixed latency without limiting throughput. */
 final class DelayedOutput extends OutputStream {
 
-  /** Bytes and when they are due; none at the end of the line. */
+  /** Bytes and their delivery time. An empty packet marks the end of the stream. */
   private static final class Packet {
 
     private final long dueNanos;
@@ -54,7 +51,7 @@ final class DelayedOutput extends OutputStream {
     underWay.add(new Packet(System.nanoTime() + delayNanos, bytes));
   }
 
-  /** Returns when all that is under way has arrived. */
+  /** Waits until all pending bytes are delivered. */
   @Override
   public void close() throws IOException {
     send(null);
@@ -72,7 +69,7 @@ final class DelayedOutput extends OutputStream {
         target.write(next.bytes);
       }
     } catch (IOException e) {
-      // The receiver is gone; the sender learns it from its own side.
+      // The receiver disconnected; the sender detects this on its own socket.
     } finally {
       ended.countDown();
     }

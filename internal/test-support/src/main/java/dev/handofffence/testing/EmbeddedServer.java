@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A server of our own on this machine, from the binaries on the class path. */
+/** A local PostgreSQL server started from binaries on the class path. */
 final class EmbeddedServer implements Server {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final EmbeddedPostgres process;
   private final Path data;
@@ -32,7 +32,7 @@ final class EmbeddedServer implements Server {
   /**
    * Starts a server.
    *
-   * @param durability "on" if a commit must survive a crash, "off" if it may be fast
+   * @param durability "on" if commits must survive a crash, otherwise "off"
    */
   static EmbeddedServer start(String durability) {
     try {
@@ -45,7 +45,7 @@ final class EmbeddedServer implements Server {
               .setServerConfig("max_connections", Integer.toString(PostgresServer.MAX_CONNECTIONS))
               .setServerConfig("timezone", PostgresServer.TIME_ZONE)
               .setRegisterShutdownHook(false) // PostgresServer stops it, after its databases
-              .setPGStartupWait(PATIENCE)
+              .setPGStartupWait(TIMEOUT)
               .start();
       return new EmbeddedServer(process, dataDirectory(process));
     } catch (IOException | SQLException | RuntimeException e) {
@@ -85,12 +85,12 @@ final class EmbeddedServer implements Server {
     restart(mode, () -> {});
   }
 
-  /** Crashes the server, keeps what is on its disk, and starts it again. */
+  /** Crashes the server, copies its data directory and restarts it. */
   void backUp() {
     restart("immediate", () -> copy(data, backup()));
   }
 
-  /** Crashes the server, and starts it with the disk of the last backup. */
+  /** Crashes the server and restarts it from the last backup. */
   void restore() {
     if (!Files.exists(backup())) {
       throw new IllegalStateException("There is no backup");
@@ -103,8 +103,7 @@ final class EmbeddedServer implements Server {
   }
 
   private void restart(String mode, Runnable whileStopped) {
-    // The binaries lie where the running server came from; pg_ctl repeats the options of the last
-    // start.
+    // Use the running server's binaries. pg_ctl reuses the previous options.
     String postgres =
         ProcessHandle.of(postmasterPid()).orElseThrow().info().command().orElseThrow();
     Path control = Path.of(postgres).resolveSibling("pg_ctl");
@@ -143,14 +142,14 @@ final class EmbeddedServer implements Server {
     }
     command.add(control.toString());
     command.addAll(List.of(arguments));
-    command.addAll(List.of("-D", data.toString(), "-w", "-t", Long.toString(PATIENCE.toSeconds())));
+    command.addAll(List.of("-D", data.toString(), "-w", "-t", Long.toString(TIMEOUT.toSeconds())));
     run(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(Redirect.DISCARD));
   }
 
   private void run(ProcessBuilder command) {
     try {
       Process running = command.start();
-      if (!running.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || running.exitValue() != 0) {
+      if (!running.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS) || running.exitValue() != 0) {
         running.destroy();
         throw new IllegalStateException(
             "Failed: " + command.command() + "; see " + data.resolve("restart.log"));
@@ -176,7 +175,7 @@ final class EmbeddedServer implements Server {
   }
 
   @Override
-  public boolean isThrownAway() {
+  public boolean isDisposable() {
     return true;
   }
 

@@ -3,7 +3,7 @@ package dev.handofffence.testing;
 import java.util.Map;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A server that is run outside of the tests: nothing of it is ours but the databases we create. */
+/** An externally managed server. Tests own only the databases that they create. */
 record ExternalServer(String url) implements Server {
 
   static final String SETTING = "FENCE_TEST_JDBC_URL";
@@ -13,7 +13,7 @@ record ExternalServer(String url) implements Server {
     try {
       source.setUrl(url);
     } catch (IllegalArgumentException e) {
-      // Without the URL and without the cause, which names it: it may hold a password.
+      // Omit the URL and the cause: both may contain a password.
       throw new IllegalStateException(
           SETTING + " must look like jdbc:postgresql://host:5432/postgres?user=...&password=...");
     }
@@ -25,16 +25,16 @@ record ExternalServer(String url) implements Server {
   }
 
   @Override
-  public boolean isThrownAway() {
+  public boolean isDisposable() {
     return false;
   }
 
   @Override
   public void close() {
-    // It goes on running.
+    // The server is managed externally.
   }
 
-  /** Without the URL, which may hold a password. */
+  /** Omits the URL, which may contain a password. */
   @Override
   public String toString() {
     return "the server of " + SETTING;

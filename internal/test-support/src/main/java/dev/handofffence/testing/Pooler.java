@@ -23,7 +23,7 @@ final class Pooler implements AutoCloseable {
 
   static final String SETTING = "fence.test.pooler";
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final Process process;
   private final int port;
@@ -43,9 +43,9 @@ final class Pooler implements AutoCloseable {
   }
 
   /**
-   * Starts the program from the path.
+   * Starts PgBouncer from the PATH.
    *
-   * @param server where it connects to; its user asks the catalog which users there are
+   * @param server the target server, whose user also runs the authentication query
    */
   static Pooler start(BaseDataSource server) {
     try {
@@ -66,7 +66,7 @@ final class Pooler implements AutoCloseable {
     }
   }
 
-  /** It refuses to run as root, and changes to another user by itself. */
+  /** PgBouncer refuses to run as root, so it must switch users. */
   private static List<String> command(Path folder, Path configuration) {
     List<String> command = new ArrayList<>(List.of("pgbouncer"));
     if ("root".equals(System.getProperty("user.name"))) {
@@ -104,7 +104,7 @@ final class Pooler implements AutoCloseable {
   }
 
   private void awaitListening(Path folder) throws IOException {
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + TIMEOUT.toNanos();
     while (!isListening()) {
       if (!process.isAlive() || System.nanoTime() > end) {
         process.destroy();
@@ -124,8 +124,8 @@ final class Pooler implements AutoCloseable {
   }
 
   /**
-   * Leads the source through the pooler. Named statements stay with one server session and the next
-   * transaction may have another, which only PgBouncer 1.21 and newer can follow.
+   * Routes a data source through the pooler. Named prepared statements need PgBouncer 1.21 or
+   * later.
    */
   void configure(BaseDataSource source) {
     source.setServerNames(new String[] {"127.0.0.1"});

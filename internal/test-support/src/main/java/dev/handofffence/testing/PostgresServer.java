@@ -12,23 +12,23 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A PostgreSQL for tests: one for each JVM, and databases copied from a template in a fraction of a
- * second.
+ * A PostgreSQL server shared by the tests of one JVM. Databases are copied from templates.
+ * Thread-safe.
  *
- * <p>Which one is decided by the first of these that applies: {@code FENCE_TEST_JDBC_URL} (variable
- * or system property; 16 or newer, with the user and password of a superuser), the system property
- * {@code fence.test.server} ({@code testcontainers}, {@code embedded} or {@code auto}), Docker if
- * it answers, embedded binaries. The system property {@code fence.test.image} names the image of
- * the container. With the system property {@code fence.test.pooler} at {@code pgbouncer} the roles'
- * connections go through PgBouncer in transaction mode; the superuser's and those through a proxy
- * do not.
+ * <p>The first applicable option selects the server: the environment variable or system property
+ * {@code FENCE_TEST_JDBC_URL} (version 16 or later, with superuser credentials); the system
+ * property {@code fence.test.server} ({@code testcontainers}, {@code embedded} or {@code auto});
+ * Docker; embedded binaries.
  *
- * <p>Sessions of the data sources given out here have a time zone that is not UTC. At the exit of
- * the JVM what was started is stopped and what was created elsewhere is dropped. Thread-safe.
+ * <p>{@code fence.test.image} sets the container image. {@code fence.test.pooler=pgbouncer} routes
+ * all but superuser and proxy connections through PgBouncer in transaction mode.
+ *
+ * <p>Sessions use a time zone other than UTC. Servers and databases created here are removed when
+ * the JVM exits.
  */
 public final class PostgresServer implements AutoCloseable {
 
-  /** The time zone of sessions: far from UTC, and not by whole hours. */
+  /** The session time zone. Its fractional UTC offset exposes conversion bugs. */
   public static final String TIME_ZONE = "Asia/Kathmandu";
 
   static final int MAX_CONNECTIONS = 300;
@@ -98,7 +98,7 @@ public final class PostgresServer implements AutoCloseable {
             "driver", driverVersion()));
   }
 
-  /** Asks a connection, because a constant of the driver would be the one compiled against. */
+  /** Queries a connection, because the driver's version constant is inlined at compile time. */
   private String driverVersion() {
     try (var connection = source(null).getConnection()) {
       return connection.getMetaData().getDriverVersion();
@@ -108,10 +108,9 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Writes down, for the evidence of a rail, what bounds the sessions of a role and where
-   * PostgreSQL has it from.
+   * Records a role's session timeouts and their sources in the release evidence.
    *
-   * @param role connections of the role, made by this class
+   * @param role a data source created by this class
    */
   public void recordSession(DataSource role) {
     facts.recordTimeouts(role);
@@ -133,7 +132,7 @@ public final class PostgresServer implements AutoCloseable {
     };
   }
 
-  /** The build says which image; without it, as in an IDE, any of the oldest version will do. */
+  /** The build sets the image. In an IDE, the oldest supported version is used. */
   private static Server container() {
     return ContainerServer.start(System.getProperty("fence.test.image", "postgres:16"));
   }
@@ -200,9 +199,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Drops a database. Fails if a session is still connected after five minutes, so a leaked
-   * connection fails its test; behind a pooler, which keeps connections, sessions are not looked
-   * for.
+   * Drops a database. Fails if a session is still connected after five minutes, which detects
+   * connection leaks. This check is skipped behind a pooler.
    *
    * @param database the name that {@link #createDatabase()} returned
    */
@@ -295,9 +293,9 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Starts a proxy that makes this server a distant one.
+   * Starts a proxy that adds network latency.
    *
-   * @param delay how long data is under way in each direction, so half of a round trip
+   * @param delay the one-way latency
    * @return the proxy; the caller closes it
    */
   public WireProxy proxy(Duration delay) {
@@ -340,11 +338,11 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns connections that act as a role from their start, which therefore owns what they create.
+   * Returns a data source whose sessions assume a role, which then owns the objects they create.
    *
-   * @param role a role that need not be able to log in
-   * @param login connections of a superuser or of a member of the role, made by this class
-   * @return the connections
+   * @param role the role; it does not need LOGIN
+   * @param login a data source from this class, for a superuser or a member of the role
+   * @return the data source
    */
   public static DataSource actingAs(String role, DataSource login) {
     if (!(login instanceof ZonedDataSource from)) {
@@ -369,9 +367,9 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns the process that all backends descend from.
+   * Returns the postmaster's process id.
    *
-   * @return its number
+   * @return the process id
    * @throws UnsupportedOperationException unless the server is embedded
    */
   public long postmasterPid() {
@@ -389,8 +387,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Restarts the server as an administrator would: sessions are ended, transactions rolled back,
-   * what is in memory is written.
+   * Restarts the server after a clean shutdown.
    *
    * @throws UnsupportedOperationException unless the server is embedded
    */
@@ -409,8 +406,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Puts the server back to the state of the last {@link #backUp()}: what all its databases have
-   * committed since is lost. Every connection is lost as well.
+   * Restores the last {@link #backUp()}. All later commits and all connections are lost.
    *
    * @throws UnsupportedOperationException unless the server is embedded
    */
@@ -425,7 +421,7 @@ public final class PostgresServer implements AutoCloseable {
     throw new UnsupportedOperationException("Only for an embedded server, not for " + server);
   }
 
-  /** Stops the server, or drops what was created in it if it is not ours to stop. Idempotent. */
+  /** Stops the server or, if it is external, drops the databases created here. Idempotent. */
   @Override
   public void close() {
     stop();
@@ -439,7 +435,7 @@ public final class PostgresServer implements AutoCloseable {
       return;
     }
     closed = true;
-    if (!server.isThrownAway()) {
+    if (!server.isDisposable()) {
       databases.forEach(database -> execute("DROP DATABASE " + database + " WITH (FORCE)"));
     }
     if (pooler != null) {

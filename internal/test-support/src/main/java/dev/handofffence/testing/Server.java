@@ -3,17 +3,17 @@ package dev.handofffence.testing;
 import java.util.Map;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A running PostgreSQL and how it was come by. */
+/** A running PostgreSQL server. */
 interface Server extends AutoCloseable {
 
-  /** Points the source to the server, as its superuser, and to any database of it. */
+  /** Configures a data source with the server's address and superuser credentials. */
   void configure(BaseDataSource source);
 
-  /** How it was come by: its kind, and the image where there is one. Nothing secret. */
+  /** Returns the server type and image, without secrets. */
   Map<String, String> facts();
 
-  /** Whether the server is gone after {@link #close()}, with everything that was made in it. */
-  boolean isThrownAway();
+  /** Returns whether {@link #close()} discards the server and its data. */
+  boolean isDisposable();
 
   @Override
   void close();

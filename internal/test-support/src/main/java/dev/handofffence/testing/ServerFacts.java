@@ -15,9 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
- * Facts about one server of this JVM's tests, in a file of the folder that the system property
- * {@code fence.facts} names: a rail puts it into its evidence. Without the property nothing is
- * written.
+ * Writes server metadata for the release evidence to the directory in the system property {@code
+ * fence.facts}. Does nothing if the property is unset.
  */
 final class ServerFacts {
 

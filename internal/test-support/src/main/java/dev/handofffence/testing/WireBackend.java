@@ -5,34 +5,34 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Relays what the server answers, and keeps answers back that a fault is to keep back. */
+/** Relays server responses, except those that a fault withholds. */
 final class WireBackend {
 
   private final WireConnection connection;
-  private final WireTrips trips;
+  private final WireRoundTrips trips;
   private final ByteArrayOutputStream withheld = new ByteArrayOutputStream();
 
-  WireBackend(WireConnection connection, WireTrips trips) {
+  WireBackend(WireConnection connection, WireRoundTrips trips) {
     this.connection = connection;
     this.trips = trips;
   }
 
   void relay(WireReader server, OutputStream client) throws IOException {
     for (WireMessage message = server.next(); message != null; message = server.next()) {
-      message.writeTo(trips.isAnswerWithheld() ? withheld : client);
+      message.writeTo(trips.isResponseWithheld() ? withheld : client);
       if (message.type() == WireMessage.BACKEND_KEY_DATA) {
         connection.startedBackend(message.number());
       }
       if (message.type() == WireMessage.READY_FOR_QUERY) {
         meetFaults();
         deliver(client);
-        trips.answerEnded();
+        trips.responseEnded();
       }
       if (server.isIdle()) {
         client.flush();
       }
     }
-    deliver(client); // the server ended instead of answering, and says why
+    deliver(client); // deliver the server's final error
   }
 
   private void meetFaults() throws IOException {

@@ -11,7 +11,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 
-/** One connection of a client, and the one to the server that belongs to it. */
+/** A client connection and its upstream server connection. */
 final class WireConnection implements Closeable {
 
   private static final int CONNECT_MILLIS = 10_000;
@@ -28,7 +28,7 @@ final class WireConnection implements Closeable {
   private final WireThreads threads;
   private final WireFaults faults;
   private final WireCounters counters;
-  private final WireTrips trips = new WireTrips();
+  private final WireRoundTrips trips = new WireRoundTrips();
   private volatile int backendPid;
 
   WireConnection(Socket client, WireThreads threads, WireFaults faults, WireCounters counters) {
@@ -65,15 +65,15 @@ final class WireConnection implements Closeable {
       startup.writeTo(toServer);
       toServer.flush();
       if (startup.asksForCancellation()) {
-        server.getInputStream().transferTo(client.getOutputStream()); // nothing, then its end
+        server.getInputStream().transferTo(client.getOutputStream()); // the server just closes
         return;
       }
-      threads.start("wire-backend", () -> untilClosed(() -> relayAnswers(delay)));
+      threads.start("wire-backend", () -> untilClosed(() -> relayResponses(delay)));
       new WireFrontend(this, faults, counters, trips).relay(requests, toServer);
     }
   }
 
-  /** Declines encryption, which would hide the messages, as a server without it does. */
+  /** Declines encryption so that the proxy can parse the messages. */
   private WireStartup plainStartup(WireReader requests) throws IOException {
     WireStartup startup = requests.nextStartup();
     while (startup.asksForEncryption()) {
@@ -86,7 +86,7 @@ final class WireConnection implements Closeable {
     return startup;
   }
 
-  private void relayAnswers(Duration delay) throws IOException {
+  private void relayResponses(Duration delay) throws IOException {
     try (OutputStream toClient = line(client, delay)) {
       new WireBackend(this, trips).relay(new WireReader(server.getInputStream()), toClient);
     }
@@ -97,7 +97,7 @@ final class WireConnection implements Closeable {
     return new BufferedOutputStream(delay.isZero() ? out : new DelayedOutput(out, delay, threads));
   }
 
-  /** Stops at the point of the fault; throws if the connection was cut there. */
+  /** Blocks at the fault and throws if it resets the connection. */
   void meet(WireFault fault) throws SocketException {
     if (!fault.decide()) {
       reset();
@@ -111,13 +111,13 @@ final class WireConnection implements Closeable {
     } catch (ProtocolException e) {
       throw e;
     } catch (IOException e) {
-      // One side is gone, which is what the other learns by the close.
+      // One side disconnected; closing notifies the other.
     } finally {
       close();
     }
   }
 
-  /** Closes both sides so that they get a reset, not an orderly end. */
+  /** Closes both sockets with a TCP reset. */
   private void reset() {
     for (Socket socket : List.of(client, server)) {
       try {
@@ -135,7 +135,7 @@ final class WireConnection implements Closeable {
       try {
         socket.close();
       } catch (IOException e) {
-        // It cannot be used any more either way.
+        // The socket is unusable either way.
       }
     }
   }

@@ -1,13 +1,12 @@
 package dev.handofffence.testing;
 
 /**
- * Count of what clients have sent through a {@link WireProxy}, without what it takes to log in.
+ * Counts of client messages through a {@link WireProxy}, excluding authentication.
  *
- * @param roundTrips requests whose answer the client waits for: Sync, FunctionCall and simple
- *     Query, but not the BEGIN and, with autosave, the SAVEPOINT that pgjdbc puts, as simple
- *     Queries, in front of a request and sends together with it
- * @param parses Parse messages: none once the driver has prepared every statement on the server
- * @param executes Execute messages, and simple Query messages, each counted as one statement
+ * @param roundTrips Sync, FunctionCall and simple Query messages, except the BEGIN and autosave
+ *     SAVEPOINT that pgjdbc pipelines ahead of a request
+ * @param parses Parse messages
+ * @param executes Execute and simple Query messages
  */
 public record WireCount(long roundTrips, long parses, long executes) {
 
@@ -28,16 +27,16 @@ public record WireCount(long roundTrips, long parses, long executes) {
     };
   }
 
-  /** Whether the driver goes on without waiting for the answer. */
+  /** Returns whether the driver pipelines this statement without waiting for a response. */
   private static boolean isSentAhead(String sql) {
     return sql.startsWith("BEGIN") || sql.startsWith("SAVEPOINT PGJDBC_AUTOSAVE");
   }
 
   /**
-   * Returns the sum.
+   * Adds two counts.
    *
    * @param other the count to add
-   * @return both together
+   * @return the sum
    */
   public WireCount plus(WireCount other) {
     return new WireCount(

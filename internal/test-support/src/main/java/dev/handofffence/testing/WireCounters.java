@@ -2,7 +2,7 @@ package dev.handofffence.testing;
 
 import org.jspecify.annotations.Nullable;
 
-/** A running count, which also counts for the whole that it is a part of. */
+/** Message counters that also increment their parent. */
 final class WireCounters {
 
   private final @Nullable WireCounters whole;

@@ -6,16 +6,16 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fault that happens once, to the first connection that comes to a {@link WirePoint}: it stops
- * there until it is decided whether it goes on or is cut. Thread-safe.
+ * A one-time fault. It blocks the first connection that reaches a {@link WirePoint} until it is
+ * released or cut. Thread-safe.
  */
 public final class WireFault implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final WirePoint point;
   private final CountDownLatch reached = new CountDownLatch(1);
-  private final CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> continues = new CompletableFuture<>();
 
   WireFault(WirePoint point) {
     this.point = point;
@@ -25,29 +25,25 @@ public final class WireFault implements AutoCloseable {
     return point;
   }
 
-  /** Stops the connection that has come to the point; returns whether it then goes on. */
+  /** Blocks the connection and returns whether it may continue. */
   boolean decide() {
     reached.countDown();
-    return goesOn.join();
+    return continues.join();
   }
 
-  /**
-   * Returns whether a connection has come to the point.
-   *
-   * @return whether it has
-   */
+  /** {@return whether a connection has reached the fault} */
   public boolean isReached() {
     return reached.getCount() == 0;
   }
 
   /**
-   * Waits until a connection has come to the point.
+   * Waits until a connection reaches the fault.
    *
-   * @throws IllegalStateException if none came for half a minute, or the thread was interrupted
+   * @throws IllegalStateException on timeout or interrupt
    */
   public void awaitReached() {
     try {
-      if (!reached.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+      if (!reached.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
         throw new IllegalStateException("No connection came to the point " + point);
       }
     } catch (InterruptedException e) {
@@ -56,17 +52,17 @@ public final class WireFault implements AutoCloseable {
     }
   }
 
-  /** Lets the connection go on, or pass if it comes later. The first decision stands. */
+  /** Lets the connection continue. Has no effect after {@link #cut()}. */
   public void release() {
-    goesOn.complete(true);
+    continues.complete(true);
   }
 
-  /** Resets the connection on both sides, at once or when it comes. The first decision stands. */
+  /** Resets the connection when it reaches the fault. Has no effect after {@link #release()}. */
   public void cut() {
-    goesOn.complete(false);
+    continues.complete(false);
   }
 
-  /** Does what {@link #release()} does, so that a failed test leaves no thread waiting. */
+  /** Releases the connection, so that a failed test leaves no thread blocked. */
   @Override
   public void close() {
     release();

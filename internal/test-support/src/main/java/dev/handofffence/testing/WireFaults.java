@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The faults of a proxy: those that wait for their point, and those that were given out. */
+/** The pending and triggered faults of a proxy. */
 final class WireFaults implements AutoCloseable {
 
   private final List<WireFault> armed = new ArrayList<>();
@@ -17,7 +17,7 @@ final class WireFaults implements AutoCloseable {
     return fault;
   }
 
-  /** Takes the fault armed first for this point: each happens once. */
+  /** Removes and returns the oldest pending fault for this point. */
   synchronized Optional<WireFault> take(WirePoint.Side side, String statement) {
     Optional<WireFault> first =
         armed.stream().filter(fault -> fault.point().is(side, statement)).findFirst();
@@ -25,7 +25,7 @@ final class WireFaults implements AutoCloseable {
     return first;
   }
 
-  /** Cuts every connection that is stopped, or will be. */
+  /** Cuts every connection that is or will be blocked at a fault. */
   @Override
   public synchronized void close() {
     all.forEach(WireFault::cut);

@@ -4,17 +4,17 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Optional;
 
-/** Relays what the client sends, counts it, and meets the faults before and after statements. */
+/** Relays and counts client messages and triggers faults. */
 final class WireFrontend {
 
   private final WireConnection connection;
   private final WireFaults faults;
   private final WireCounters counters;
-  private final WireTrips trips;
+  private final WireRoundTrips trips;
   private final WireStatements statements = new WireStatements();
 
   WireFrontend(
-      WireConnection connection, WireFaults faults, WireCounters counters, WireTrips trips) {
+      WireConnection connection, WireFaults faults, WireCounters counters, WireRoundTrips trips) {
     this.connection = connection;
     this.faults = faults;
     this.counters = counters;
@@ -41,9 +41,9 @@ final class WireFrontend {
   private void meetFaults(String statement, OutputStream server) throws IOException {
     Optional<WireFault> before = faults.take(WirePoint.Side.BEFORE, statement);
     if (before.isPresent()) {
-      server.flush(); // the earlier statements of the request are to be executed
+      server.flush(); // let the server execute the earlier statements
       connection.meet(before.get());
     }
-    faults.take(WirePoint.Side.AFTER, statement).ifPresent(trips::withholdAnswer);
+    faults.take(WirePoint.Side.AFTER, statement).ifPresent(trips::withholdResponse);
   }
 }

@@ -19,7 +19,7 @@ final class WireMessage {
   static final char BACKEND_KEY_DATA = 'K';
   static final char READY_FOR_QUERY = 'Z';
 
-  /** The length counts itself. */
+  /** The length field includes its own size. */
   static final int LENGTH_BYTES = 4;
 
   private final char type;

@@ -3,17 +3,16 @@ package dev.handofffence.testing;
 import java.util.function.Predicate;
 
 /**
- * A point in the exchange of client and server, named by a statement. The text is what the client
- * sends: of a multi-statement prepared statement each part has its own, of a simple Query it is the
- * whole. An Execute of a statement that was prepared earlier has the text it was prepared with.
+ * A point in the protocol exchange, identified by SQL text. Each part of a multi-statement prepared
+ * statement is matched separately; a simple Query is matched as a whole.
  */
 public final class WirePoint {
 
-  /** On which side of the server's work the point lies. */
+  /** Whether the point is before or after execution. */
   enum Side {
     /** The server has not received the Execute of the statement. */
     BEFORE,
-    /** The server has answered the whole request, and nothing of the answer was delivered. */
+    /** The server has executed the whole request, but the client has received no response. */
     AFTER
   }
 
@@ -40,21 +39,20 @@ public final class WirePoint {
   }
 
   /**
-   * The same point for a statement known by a part of its text.
+   * Returns the point before the server receives a matching statement.
    *
-   * @param statement says whether a text is meant
+   * @param statement tests the SQL text
    * @return the point
-   * @see #before(String)
    */
   public static WirePoint before(Predicate<String> statement) {
     return new WirePoint(Side.BEFORE, statement, "a matching statement");
   }
 
   /**
-   * The point where the server has executed the request with a statement to its end, the commit of
-   * an implicit transaction included, and the client has got nothing of the answer.
+   * Returns the point after the server has executed the whole request, including an implicit
+   * commit, and before the client receives the response.
    *
-   * @param statement the whole text, without regard to case and surrounding white space
+   * @param statement the full SQL text, ignoring case and surrounding whitespace
    * @return the point
    */
   public static WirePoint after(String statement) {
@@ -62,11 +60,10 @@ public final class WirePoint {
   }
 
   /**
-   * The same point for a statement known by a part of its text.
+   * Returns the point after the server executes a request with a matching statement.
    *
-   * @param statement says whether a text is meant
+   * @param statement tests the SQL text
    * @return the point
-   * @see #after(String)
    */
   public static WirePoint after(Predicate<String> statement) {
     return new WirePoint(Side.AFTER, statement, "a matching statement");

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.postgresql.PGConnection;
 
 /**
- * Stands between clients and a PostgreSQL, counts what they send, and stops or cuts them at chosen
+ * A PostgreSQL proxy that counts client messages and blocks or resets connections at chosen
  * statements.
  *
  * <pre>{@code
@@ -28,21 +28,21 @@ import org.postgresql.PGConnection;
  * }
  * }</pre>
  *
- * <p>It understands the messages of protocol 3 in clear; requests for encryption are declined.
+ * <p>It parses unencrypted protocol 3 messages; requests for encryption are declined.
  * CancelRequests pass and are not counted. Thread-safe.
  */
 public final class WireProxy implements AutoCloseable {
 
   /**
-   * Something to count.
+   * An operation whose messages are counted.
    *
-   * @param <X> what it may throw
+   * @param <X> the exception that it can throw
    */
   @FunctionalInterface
   public interface Exchange<X extends Exception> {
 
     /**
-     * Talks to the server.
+     * Runs the operation.
      *
      * @throws X if it fails
      */
@@ -51,7 +51,7 @@ public final class WireProxy implements AutoCloseable {
 
   private static final byte[] LOCALHOST = {127, 0, 0, 1};
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final ServerSocket listener;
   private final String host;
@@ -81,11 +81,11 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Starts a proxy that imitates a distant server. A request of many messages is delayed once.
+   * Starts a proxy that adds network latency.
    *
-   * @param host the host of the server, which need not run yet
-   * @param port the port of the server
-   * @param delay how long data is under way in each direction, so half of a round trip
+   * @param host the server's host
+   * @param port the server's port
+   * @param delay the one-way latency
    * @return the proxy; the caller closes it
    */
   public static WireProxy start(String host, int port, Duration delay) {
@@ -117,7 +117,7 @@ public final class WireProxy implements AutoCloseable {
     connections.add(connection);
     threads.start("wire-frontend", () -> relay(connection));
     if (listener.isClosed()) {
-      connection.close(); // close() may have looked before this one was there
+      connection.close(); // close() may have missed this connection
     }
   }
 
@@ -139,12 +139,12 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Counts what all clients send meanwhile.
+   * Counts the messages of all clients during an operation.
    *
-   * @param <X> what the exchange may throw
-   * @param exchange talks to the server
+   * @param <X> the operation's exception
+   * @param exchange the operation
    * @return the count
-   * @throws X if the exchange does
+   * @throws X if the operation fails
    */
   public <X extends Exception> WireCount count(Exchange<X> exchange) throws X {
     WireCount before = counts();
@@ -180,11 +180,10 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Resets the first connection that comes to the point, on both sides. Faults for the same point
-   * are used up in the order in which they were requested.
+   * Resets the first connection that reaches the point. Faults trigger in registration order.
    *
-   * @param point where to cut
-   * @return tells when it has happened
+   * @param point where to reset the connection
+   * @return the fault
    */
   public WireFault cut(WirePoint point) {
     WireFault fault = hold(point);
@@ -193,21 +192,19 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Stops the first connection that comes to the point, until it is released or cut. Faults for the
-   * same point are used up in the order in which they were requested.
+   * Blocks the first connection that reaches the point. Faults trigger in registration order.
    *
-   * @param point where to stop
-   * @return to wait for the connection and to release it
+   * @param point where to block the connection
+   * @return the fault, which can be awaited, released or cut
    */
   public WireFault hold(WirePoint point) {
     return faults.arm(point);
   }
 
   /**
-   * Cuts all connections and returns when nothing runs any more. Idempotent.
+   * Resets all connections and stops the proxy's threads. Idempotent.
    *
-   * @throws IllegalStateException if something came along that is not PostgreSQL's protocol 3, or
-   *     threads did not end within five seconds
+   * @throws IllegalStateException if the proxy saw an invalid message or its threads do not stop
    */
   @Override
   public void close() {
@@ -218,7 +215,7 @@ public final class WireProxy implements AutoCloseable {
     }
     faults.close();
     connections.forEach(WireConnection::close);
-    threads.awaitEnd(PATIENCE);
+    threads.awaitEnd(TIMEOUT);
     Exception failure = threads.takeFailure();
     if (failure != null) {
       throw new IllegalStateException("The proxy failed, so the test proves nothing", failure);

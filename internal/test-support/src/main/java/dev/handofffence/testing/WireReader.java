@@ -8,13 +8,13 @@ import java.io.InputStream;
 import java.net.ProtocolException;
 import org.jspecify.annotations.Nullable;
 
-/** Cuts what one side sends into messages. */
+/** Splits a byte stream into protocol messages. */
 final class WireReader {
 
-  /** What PostgreSQL itself takes. */
-  private static final int LONGEST_MESSAGE = 0x3fffffff;
+  /** PostgreSQL's own limit. */
+  private static final int MAX_MESSAGE_BYTES = 0x3fffffff;
 
-  private static final int LONGEST_STARTUP = 10_000;
+  private static final int MAX_STARTUP_BYTES = 10_000;
 
   private final DataInputStream in;
 
@@ -23,7 +23,7 @@ final class WireReader {
   }
 
   WireStartup nextStartup() throws IOException {
-    int length = length(2 * Integer.BYTES, LONGEST_STARTUP);
+    int length = length(2 * Integer.BYTES, MAX_STARTUP_BYTES);
     return new WireStartup(in.readInt(), bytes(length - 2 * Integer.BYTES));
   }
 
@@ -33,11 +33,11 @@ final class WireReader {
     if (type < 0) {
       return null;
     }
-    int length = length(WireMessage.LENGTH_BYTES, LONGEST_MESSAGE);
+    int length = length(WireMessage.LENGTH_BYTES, MAX_MESSAGE_BYTES);
     return new WireMessage((char) type, bytes(length - WireMessage.LENGTH_BYTES));
   }
 
-  /** Whether nothing of the next message has arrived, so that it is time to flush. */
+  /** Returns whether no more input is buffered, in which case the output should be flushed. */
   boolean isIdle() throws IOException {
     return in.available() == 0;
   }
@@ -52,7 +52,7 @@ final class WireReader {
   }
 
   private byte[] bytes(int count) throws IOException {
-    byte[] bytes = in.readNBytes(count); // grows with what arrives, whatever was announced
+    byte[] bytes = in.readNBytes(count); // does not preallocate the declared length
     if (bytes.length < count) {
       throw new EOFException("The connection ended within a message");
     }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** The packet that a connection begins with: it has no type, but a code that says what it is. */
+/** The first packet of a connection. It has a request code instead of a type byte. */
 final class WireStartup {
 
   private static final int CANCEL_REQUEST = 80877102;

@@ -4,16 +4,13 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The texts of the prepared statements and portals of one connection, so that an Execute without
- * Parse is known again. Confined to one thread.
- */
+/** Maps a connection's prepared statements and portals to their SQL text. Not thread-safe. */
 final class WireStatements {
 
   private final Map<String, String> statements = new HashMap<>();
   private final Map<String, String> portals = new HashMap<>();
 
-  /** Takes the message in; returns the text of the statement that it executes, if it does. */
+  /** Processes a message and returns the SQL that it executes, or null. */
   @Nullable String executedBy(WireMessage request) {
     switch (request.type()) {
       case WireMessage.PARSE -> statements.put(request.text(0), request.text(1));
@@ -26,7 +23,7 @@ final class WireStatements {
         return request.text(0);
       }
       default -> {
-        // Says nothing about statements.
+        // Other messages do not affect statements.
       }
     }
     return null;

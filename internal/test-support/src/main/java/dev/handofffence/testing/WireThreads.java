@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The threads of a proxy, and the first thing that went wrong in them. */
+/** Tracks a proxy's threads and their first failure. */
 final class WireThreads {
 
-  /** Task of a thread. Broken sockets are its own affair. */
+  /** A task that handles its own socket errors. */
   @FunctionalInterface
   interface Task {
     void run() throws Exception;
@@ -36,18 +36,18 @@ final class WireThreads {
     }
   }
 
-  /** Waits for the end of threads that were told to end. */
-  void awaitEnd(Duration patience) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  /** Waits for stopping threads to exit. */
+  void awaitEnd(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     try {
       for (Thread thread = any(); thread != null; thread = any()) {
         TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
         if (System.nanoTime() > deadline) {
-          throw new IllegalStateException("Still running after " + patience + ": " + running);
+          throw new IllegalStateException("Still running after " + timeout + ": " + running);
         }
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // they are told, and daemons
+      Thread.currentThread().interrupt(); // the daemon threads are already stopping
     }
   }
 

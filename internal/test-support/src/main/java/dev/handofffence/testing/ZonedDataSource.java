@@ -6,10 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Opens sessions whose time zone is {@link PostgresServer#TIME_ZONE}.
- *
- * <p>By a statement, because the driver sends the zone of the JVM when it connects, and that beats
- * the configuration of the server.
+ * Opens sessions in {@link PostgresServer#TIME_ZONE}. This needs a statement, because the driver
+ * overrides the server's default with the JVM's time zone.
  */
 final class ZonedDataSource extends PGSimpleDataSource {
 

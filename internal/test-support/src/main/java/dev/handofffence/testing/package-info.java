@@ -1,4 +1,6 @@
-/** A PostgreSQL for tests, and a proxy in front of it that counts, stops and cuts. */
+/**
+ * A PostgreSQL test server and a protocol-aware proxy for counting messages and injecting faults.
+ */
 @NullMarked
 package dev.handofffence.testing;
 

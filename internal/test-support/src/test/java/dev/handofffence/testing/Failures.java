@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.sql.SQLException;
 import org.junit.jupiter.api.function.Executable;
 
-/** What tests ask of failures. */
 final class Failures {
 
   private Failures() {}

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PostgresServerTest {
@@ -49,6 +50,7 @@ class PostgresServerTest {
   }
 
   @Test
+  @Tag("slow")
   void durable_survivesACrashAndARestart() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());
@@ -70,6 +72,7 @@ class PostgresServerTest {
   }
 
   @Test
+  @Tag("slow")
   void restored_hasForgottenWhatWasCommittedSinceTheBackup() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());

@@ -33,7 +33,7 @@ class ServerFactsTest {
   }
 
   @Test
-  void nobodyAsked_nothingIsWritten() throws IOException {
+  void withoutTheProperty_nothingIsWritten() throws IOException {
     System.setProperty(ServerFacts.FOLDER, "");
 
     facts.record(Map.of("kind", "embedded"));

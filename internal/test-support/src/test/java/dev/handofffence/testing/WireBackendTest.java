@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class WireBackendTest {
 
-  private final WireTrips trips = new WireTrips();
+  private final WireRoundTrips trips = new WireRoundTrips();
   private final WireConnection connection =
       new WireConnection(new Socket(), new WireThreads(), new WireFaults(), new WireCounters(null));
   private final ByteArrayOutputStream client = new ByteArrayOutputStream();
@@ -28,13 +28,13 @@ class WireBackendTest {
   }
 
   @Test
-  void withheldAnswer_isDeliveredWholeOrNotAtAll() throws Exception {
-    byte[] login = answer("user");
-    byte[] first = answer("first");
-    byte[] second = answer("second");
-    trips.requestEnded(); // the first is answered as ever
+  void withheldResponse_isDeliveredWholeOrNotAtAll() throws Exception {
+    byte[] login = response("user");
+    byte[] first = response("first");
+    byte[] second = response("second");
+    trips.requestEnded();
     try (WireFault held = new WireFault(WirePoint.after("COMMIT"))) {
-      trips.withholdAnswer(held);
+      trips.withholdResponse(held);
 
       Future<?> relay = thread.submit(() -> relay(concat(login, first, second)));
       held.awaitReached();
@@ -52,11 +52,11 @@ class WireBackendTest {
     return null;
   }
 
-  private static byte[] answer(String row) throws IOException {
-    ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    new WireMessage('D', row.getBytes(US_ASCII)).writeTo(answer);
-    new WireMessage('Z', new byte[] {'I'}).writeTo(answer);
-    return answer.toByteArray();
+  private static byte[] response(String row) throws IOException {
+    ByteArrayOutputStream response = new ByteArrayOutputStream();
+    new WireMessage('D', row.getBytes(US_ASCII)).writeTo(response);
+    new WireMessage('Z', new byte[] {'I'}).writeTo(response);
+    return response.toByteArray();
   }
 
   private static byte[] concat(byte[]... parts) {

@@ -45,7 +45,7 @@ class WireFaultTest {
     server.dropDatabase(database);
   }
 
-  /** From the second time on, the driver names its COMMIT instead of sending the text. */
+  /** After the first commit, the driver executes COMMIT as a named statement. */
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
   void cutBeforeCommit_leavesNothing(int earlierCommits) throws SQLException {
@@ -62,7 +62,7 @@ class WireFaultTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void cutAfterCommit_leavesTheRowAndTheClientInDoubt(int earlierCommits) throws SQLException {
+  void cutAfterCommit_leavesTheRowAndTheClientUncertain(int earlierCommits) throws SQLException {
     commit(earlierCommits);
     WireFault cut = proxy.cut(after("COMMIT"));
     execute(connection, "INSERT INTO kept VALUES (1)");
@@ -171,7 +171,7 @@ class WireFaultTest {
   }
 
   @Test
-  void serverThatEndsInsteadOfAnswering_isHeard() throws SQLException {
+  void serverTermination_isRelayed() throws SQLException {
     WireFault cut = proxy.cut(after(sql -> sql.contains("pg_terminate_backend")));
 
     String state =
@@ -210,7 +210,7 @@ class WireFaultTest {
     return number("SELECT count(*) FROM kept");
   }
 
-  /** The server works on its own; what it does is seen from outside only. */
+  /** Polls from another session, because the server executes asynchronously. */
   private void awaitTableLocked() throws SQLException {
     String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'kept'::regclass AND granted";
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);

@@ -51,7 +51,7 @@ class WireProxyTest {
   }
 
   @Test
-  void lastWordsOfTheServer_reachTheClient() throws SQLException {
+  void finalServerError_reachesTheClient() throws SQLException {
     try (WireProxy proxy = server.proxy();
         Connection connection = connect(proxy);
         var statement = connection.createStatement()) {
@@ -90,7 +90,7 @@ class WireProxyTest {
       assertThat(apart).isGreaterThan(oneWay.multipliedBy(6).toNanos());
 
       long together;
-      do { // a busy machine lengthens some of them, a delay for each statement would lengthen all
+      do { // use the fastest sample to exclude machine load
         start = System.nanoTime();
         statement.execute("SELECT 1; SELECT 2; SELECT 3");
         together = System.nanoTime() - start;

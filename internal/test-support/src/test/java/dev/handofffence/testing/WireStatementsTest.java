@@ -11,7 +11,7 @@ class WireStatementsTest {
   private final WireStatements statements = new WireStatements();
 
   @Test
-  void namedStatement_isKnownAgainByItsName() {
+  void namedStatement_isResolvedByItsName() {
     take('P', "S_1\0COMMIT\0");
     take('P', "\0SELECT 1\0");
     take('B', "\0S_1\0");

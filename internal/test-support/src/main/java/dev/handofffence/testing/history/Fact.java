@@ -7,28 +7,19 @@ import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One thing that is known about a Work. All moments are of one machine's clock, which the server
- * and the processes share.
- */
+/** An observation about a job. The server and all processes share one machine's clock. */
 sealed interface Fact {
 
   /** When it happened. */
   Instant at();
 
-  // ---------------------------------------------------------------- what the provider and the
-  // application saw. No crash and no restore of the store takes it back.
+  // Observed by the provider and the application; unaffected by crashes and restores
 
-  /**
-   * The application was told that its command is accepted.
-   *
-   * @param work the Work that the answer named
-   * @param command scope and command id
-   */
+  /** An enqueue request was acknowledged with the given job id. */
   record Enqueued(Instant at, UUID work, String command, Duration delay, @Nullable Instant deadline)
       implements Fact {}
 
-  /** An operator or the application was told that the Work is canceled. */
+  /** A cancellation was acknowledged. */
   record Canceled(Instant at) implements Fact {}
 
   /**
@@ -38,18 +29,18 @@ sealed interface Fact {
    */
   record Invocation(Instant at, UUID worker, int attempt, boolean isPermitted) implements Fact {
 
-    /** Whether the other one is of the same worker and attempt, and not a later one. */
+    /** Returns whether the other invocation has the same worker and attempt and is not later. */
     boolean isNotBefore(Invocation other) {
       return other.worker.equals(worker) && other.attempt == attempt && !other.at.isAfter(at);
     }
   }
 
   /**
-   * The provider did what it was asked for.
+   * The provider applied an effect.
    *
-   * @param key the idempotency key that came with the call
-   * @param isAnswered whether the worker may have heard of it
-   * @param begunAt when the executor began that made the call
+   * @param key the request's idempotency key
+   * @param isAnswered whether the worker may have received the response
+   * @param begunAt when the calling executor started
    */
   record Effect(Instant at, UUID worker, int attempt, UUID key, boolean isAnswered, Instant begunAt)
       implements Fact {
@@ -59,17 +50,16 @@ sealed interface Fact {
     }
   }
 
-  /** A reconciler was asked about the Work. */
+  /** A reconciler was called. */
   record Reconciliation(Instant at) implements Fact {}
 
-  /** The store was put back to an earlier state. Its rows of the time between are gone. */
+  /** The store was restored to an earlier state. */
   record Restored(Instant at, Instant stateOf) implements Fact {}
 
-  /** Healthy workers and operators had the time to bring every Work to its end. */
+  /** Healthy workers and operators have had enough time to finish every job. */
   record AtRest(Instant at) implements Fact {}
 
-  // ---------------------------------------------------------------- what the application's ledger
-  // says.
+  // Read from the application's ledger
 
   /**
    * A handoff in the ledger.
@@ -78,23 +68,19 @@ sealed interface Fact {
    */
   record Handoff(Instant at, UUID worker, int attempt) implements Fact {}
 
-  /**
-   * The application has written down that it was told of an end.
-   *
-   * @param state how the Work had ended
-   */
+  /** A completion callback committed with the given final state. */
   record Completion(Instant at, String state) implements Fact {}
 
-  // ---------------------------------------------------------------- what the store says.
+  // Read from the store
 
   /**
-   * The row of {@code work}, and its contract.
+   * A {@code work} row and its contract.
    *
-   * @param isForgotten whether retention has taken everything but the identity
+   * @param isPurged whether retention has removed everything except the identity
    */
-  record Work(Instant at, Contract contract, boolean isForgotten) implements Fact {}
+  record Work(Instant at, Contract contract, boolean isPurged) implements Fact {}
 
-  /** The Work failed or was canceled. */
+  /** The job failed or was canceled. */
   record Finished(Instant at, String state) implements Fact {
 
     boolean isCanceled() {
@@ -103,26 +89,26 @@ sealed interface Fact {
   }
 
   /**
-   * The row of {@code dispatch}.
+   * A {@code dispatch} row.
    *
-   * @param at due since or from then on; suspended since
+   * @param at the due time or the time of suspension
    */
   record Dispatch(
       Instant at,
       String state,
       int epoch,
       int generation,
-      boolean isInDoubt,
+      boolean isAmbiguous,
       @Nullable Instant deadline,
       @Nullable Lease lease)
       implements Fact {}
 
   /**
-   * A row of {@code permit}.
+   * A {@code permit} row.
    *
-   * @param epoch that of the permit or that of its worker, whichever is older
-   * @param worker null when it was made from evidence
-   * @param settledAt when it got its state, for the last time
+   * @param epoch the older of the permit's and its worker's epochs
+   * @param worker null if the permit was created from evidence
+   * @param settledAt the time of the last state change
    */
   record Permit(
       Instant at,
@@ -159,24 +145,24 @@ sealed interface Fact {
   }
 
   /**
-   * A row of {@code work_event}.
+   * A {@code work_event} row.
    *
-   * @param actor the person or reconciler that decided; null for a worker's entry
+   * @param actor the operator or reconciler; null for a worker's event
    */
   record Event(Instant at, String event, int generation, @Nullable String actor) implements Fact {}
 
-  /** The scope of the Work was disabled. */
+  /** The scope of the job was disabled. */
   record Disabled(Instant at) implements Fact {}
 
   /** An epoch became the active one. */
   record Activated(Instant at, int epoch) implements Fact {}
 
-  // ---------------------------------------------------------------- parts of them
+  // Components
 
   /**
-   * The lease in a row of {@code dispatch}.
+   * The lease in a {@code dispatch} row.
    *
-   * @param worker null when the Work was taken too late: no worker runs it, and it ends next
+   * @param worker null if the job was claimed too late to run
    */
   record Lease(@Nullable UUID worker, Instant from, Instant until) {
 
@@ -190,10 +176,10 @@ sealed interface Fact {
   }
 
   /**
-   * A row of {@code contract}.
+   * A {@code contract} row.
    *
-   * @param plan when each attempt is due, counted from acceptance; empty without an attempt plan
-   * @param isTold whether the application wants to be told of the end
+   * @param plan the retry schedule as offsets from the enqueue time; empty if there is none
+   * @param notifiesOnCompletion whether completion callbacks are enabled
    */
   record Contract(
       String safety,
@@ -203,15 +189,15 @@ sealed interface Fact {
       @Nullable Duration maxAge,
       List<Duration> plan,
       Duration lease,
-      Duration longestLease,
-      boolean isTold) {
+      Duration attemptTimeout,
+      boolean notifiesOnCompletion) {
 
     /** Whether an effect with an unknown outcome may simply be repeated. */
     boolean isRepeatable() {
       return safety.equals("idempotent") || safety.equals("provider_keyed");
     }
 
-    Duration pauseBeforeQuestions() {
+    Duration reconciliationDelay() {
       return lease.compareTo(retryInitial) < 0 ? retryInitial : lease;
     }
 

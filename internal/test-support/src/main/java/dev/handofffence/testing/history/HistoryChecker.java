@@ -15,14 +15,14 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names every effect that the protocol forbids, and every Work that can no longer end.
+ * Finds forbidden effects and jobs that can no longer finish.
  *
- * <p>It compares three witnesses: the provider's book, the application's ledger and the store. Each
- * {@link Rule} looks at one Work at a time.
+ * <p>Each {@link Rule} compares the provider's records, the application's ledger and the store for
+ * one job at a time.
  */
 public final class HistoryChecker {
 
-  private final Map<UUID, List<Fact>> works = new HashMap<>();
+  private final Map<UUID, List<Fact>> jobs = new HashMap<>();
   private final List<Fact> everywhere = new ArrayList<>();
 
   private HistoryChecker() {}
@@ -30,12 +30,13 @@ public final class HistoryChecker {
   /**
    * Checks the history of a store.
    *
-   * @param superuser connections that row-level security does not bind
-   * @param book what the provider did and what people were told
-   * @return the broken rules, by Work
+   * @param superuser a data source that bypasses row-level security
+   * @param observations the provider's effects and the results acknowledged to callers
+   * @return the violations, grouped by job
    * @throws SQLException if the store cannot be read
    */
-  public static List<Violation> check(DataSource superuser, Observations book) throws SQLException {
+  public static List<Violation> check(DataSource superuser, Observations observations)
+      throws SQLException {
     HistoryChecker checker = new HistoryChecker();
     try (Connection connection = superuser.getConnection()) {
       connection.setAutoCommit(false);
@@ -43,17 +44,17 @@ public final class HistoryChecker {
       new StoreReader(connection, checker::add).read();
       connection.rollback();
     }
-    book.entries().forEach(entry -> checker.add(entry.work(), entry.fact()));
+    observations.entries().forEach(entry -> checker.add(entry.work(), entry.fact()));
     return checker.violations();
   }
 
   private void add(@Nullable UUID work, Fact fact) {
-    (work == null ? everywhere : works.computeIfAbsent(work, any -> new ArrayList<>())).add(fact);
+    (work == null ? everywhere : jobs.computeIfAbsent(work, any -> new ArrayList<>())).add(fact);
   }
 
   private List<Violation> violations() {
-    shareAnswersToOneCommand();
-    return works.entrySet().stream()
+    linkResultsWithSameKey();
+    return jobs.entrySet().stream()
         .map(
             work ->
                 new WorkHistory(
@@ -63,19 +64,19 @@ public final class HistoryChecker {
         .toList();
   }
 
-  /** A Work is told when its command was answered with another Work before. */
-  private void shareAnswersToOneCommand() {
+  /** Adds earlier results for the same key to a job's history, to detect duplicate jobs. */
+  private void linkResultsWithSameKey() {
     Map<String, Enqueued> first = new HashMap<>();
-    works.values().stream()
+    jobs.values().stream()
         .flatMap(List::stream)
-        .flatMap(fact -> fact instanceof Enqueued told ? Stream.of(told) : Stream.empty())
+        .flatMap(fact -> fact instanceof Enqueued observed ? Stream.of(observed) : Stream.empty())
         .sorted(Comparator.comparing(Enqueued::at))
         .toList()
         .forEach(
-            told -> {
-              Enqueued earlier = first.putIfAbsent(told.command(), told);
-              if (earlier != null && !earlier.work().equals(told.work())) {
-                add(told.work(), earlier);
+            observed -> {
+              Enqueued earlier = first.putIfAbsent(observed.command(), observed);
+              if (earlier != null && !earlier.work().equals(observed.work())) {
+                add(observed.work(), earlier);
               }
             });
   }

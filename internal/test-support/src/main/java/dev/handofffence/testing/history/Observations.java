@@ -16,39 +16,35 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Effects of the provider, and answers to callers. It is kept outside the database, so that no
- * crash, rollback or restore of the server reaches it. Thread-safe.
+ * Records provider effects and acknowledged results in memory, where server crashes, rollbacks and
+ * restores cannot affect them. Thread-safe.
  */
 public final class Observations {
 
-  /**
-   * An entry.
-   *
-   * @param work the Work that it is about; null when it is about the whole store
-   */
+  /** An observation about a job or, if {@code work} is null, about the store. */
   record Entry(@Nullable UUID work, Fact fact) {}
 
   private final Queue<Entry> entries = new ConcurrentLinkedQueue<>();
 
-  /** Makes an empty book. */
+  /** Creates an empty record. */
   public Observations() {}
 
   /**
-   * The application was told that its command is accepted, now or earlier.
+   * Records an acknowledged enqueue request.
    *
-   * @param command scope and command id
-   * @param work the Work that the answer names
-   * @param delay the delay that was asked for
-   * @param deadline the deadline that was asked for
+   * @param command the job's identity
+   * @param work the returned job id
+   * @param delay the requested delay
+   * @param deadline the requested deadline
    */
   public void enqueued(String command, UUID work, Duration delay, @Nullable Instant deadline) {
     write(work, now -> new Enqueued(now, work, command, delay, deadline));
   }
 
   /**
-   * An operator or the application was told that a Work is canceled.
+   * Records an acknowledged cancellation.
    *
-   * @param work the Work
+   * @param work the job id
    */
   public void canceled(UUID work) {
     write(work, Canceled::new);
@@ -57,7 +53,7 @@ public final class Observations {
   /**
    * An executor began.
    *
-   * @param work its Work
+   * @param work its job
    * @param worker the worker that runs it
    * @param attempt the number of the attempt
    * @param isPermitted whether another session can see a permit of this worker for this attempt
@@ -68,14 +64,14 @@ public final class Observations {
   }
 
   /**
-   * The provider did what an executor asked for.
+   * Records an effect at the provider.
    *
-   * @param work the Work of the executor
-   * @param worker the worker that runs it
-   * @param attempt the number of the attempt
-   * @param key the idempotency key that came with the call
-   * @param isAnswered whether the executor may hear of it
-   * @param begunAt when the executor began
+   * @param work the job id
+   * @param worker the worker id
+   * @param attempt the attempt number
+   * @param key the request's idempotency key
+   * @param isAnswered whether the executor may receive the response
+   * @param begunAt when the executor started
    */
   public void effect(
       UUID work, UUID worker, int attempt, UUID key, boolean isAnswered, Instant begunAt) {
@@ -83,24 +79,24 @@ public final class Observations {
   }
 
   /**
-   * A reconciler was asked.
+   * Records a reconciler call.
    *
-   * @param work about this Work
+   * @param work the job id
    */
   public void reconciled(UUID work) {
     write(work, Reconciliation::new);
   }
 
   /**
-   * The store was restored.
+   * Records a restore.
    *
-   * @param stateOf the moment whose state it has again
+   * @param stateOf the time of the backup
    */
   public void restored(Instant stateOf) {
     write(null, now -> new Restored(now, stateOf));
   }
 
-  /** Healthy workers and operators had the time to bring every Work to its end. */
+  /** Healthy workers and operators have had enough time to finish every job. */
   public void atRest() {
     write(null, AtRest::new);
   }

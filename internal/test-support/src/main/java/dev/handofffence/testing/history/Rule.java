@@ -19,81 +19,81 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Promises of the protocol about every Work, in the order of its page.
+ * The protocol's guarantees for each job. Every rule quotes {@code docs/protocol.md}.
  *
- * <p>A rule names the facts that break it. It stays silent while they can have an innocent reason:
- * a decision of a person, a restored store, a row that was written again since.
+ * <p>A rule returns the facts that violate it, except those that an operator command, a restore or
+ * a later update can explain.
  */
 public enum Rule {
 
-  // ---------------------------------------------------------------- 1. Words
+  // Section 1: terminology
 
-  /** Without its Work a dispatch row has no payload and no contract, and never ends. */
-  DISPATCH_ROW_HAS_A_WORK("A job has a scope, a contract, a key, a payload and a state.") {
+  /** An orphaned dispatch row has no payload or contract and never finishes. */
+  DISPATCH_ROW_HAS_A_JOB("A job has a scope, a contract, a key, a payload and a state.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.has(Work.class) ? Stream.empty() : work.all(Dispatch.class);
     }
   },
 
-  PROVIDER_KEY_IS_THE_WORK("It equals the job id and is the same for every attempt") {
+  PROVIDER_KEY_IS_THE_JOB_ID("It equals the job id and is the same for every attempt") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Effect.class).filter(effect -> !effect.key().equals(work.id()));
     }
   },
 
-  DISPATCH_ROW_GOES_WITH_THE_END("It exists until the job finishes.") {
+  FINISHED_JOB_HAS_NO_DISPATCH_ROW("It exists until the job finishes.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.has(Finished.class) ? work.all(Dispatch.class) : Stream.empty();
     }
   },
 
-  /** A row that does not know of the doubt would end as failed after the next refusal. */
-  UNRESOLVED_PERMIT_IS_DOUBT("A job is ambiguous if it has an `unresolved` permit") {
+  /** Without the flag, the job could fail after its next refusal. */
+  UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("unresolved")
-          .filter(permit -> work.all(Dispatch.class).anyMatch(row -> !row.isInDoubt()));
+          .filter(permit -> work.all(Dispatch.class).anyMatch(row -> !row.isAmbiguous()));
     }
   },
 
-  // ---------------------------------------------------------------- 2. States
+  // Section 2: states
 
-  NO_FAILURE_IN_DOUBT("An ambiguous job never finishes as `failed` or `canceled`.") {
+  AMBIGUOUS_JOB_NEVER_FAILS("An ambiguous job never finishes as `failed` or `canceled`.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
               work.all(Permit.class).filter(permit -> !permit.is("no_effect")),
-              work.all(Effect.class).filter(effect -> !work.isForgottenSinceTheEnd(effect)))
-          .filter(doubt -> work.has(Finished.class));
+              work.all(Effect.class).filter(effect -> !work.isRetryLostInRestore(effect)))
+          .filter(evidence -> work.has(Finished.class));
     }
   },
 
-  /** A Work without a dispatch row, an end and an applied permit is lost. */
+  /** A job with no dispatch row, final state or applied permit is lost. */
   SUCCESS_HAS_ONE_APPLIED_PERMIT("A succeeded job has exactly one `applied` permit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       boolean hasSucceeded = !work.has(Dispatch.class) && !work.has(Finished.class);
       return work.all(Work.class)
-          .filter(row -> !row.isForgotten())
+          .filter(row -> !row.isPurged())
           .filter(row -> work.permits("applied").count() != (hasSucceeded ? 1 : 0));
     }
   },
 
-  /** A lost lease that is never settled, due Work that is never taken, doubt that never ends. */
-  EVERY_WORK_ENDS("while it has a dispatch row, and then `succeeded`, `failed` or `canceled`") {
+  /** Detects unrecovered leases, unclaimed due jobs and unresolvable jobs. */
+  EVERY_JOB_FINISHES("while it has a dispatch row, and then `succeeded`, `failed` or `canceled`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Dispatch.class).filter(row -> work.has(AtRest.class));
     }
   },
 
-  // ---------------------------------------------------------------- 3. Time, locks and commits
+  // Section 3: time, locks and commits
 
   /** Runtimes hold the epoch's lock until they commit, so a rotation waits for them. */
-  NOTHING_OF_AN_OLD_EPOCH_COMMITS("No transaction of the old epoch commits after the rotation.") {
+  OLD_EPOCH_NEVER_COMMITS("No transaction of the old epoch commits after the rotation.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -119,31 +119,31 @@ public enum Rule {
     }
   },
 
-  WHAT_WAS_TOLD_STAYS("An operation is flushed to disk before it is acknowledged.") {
+  ACKNOWLEDGED_WRITE_IS_DURABLE("An operation is flushed to disk before it is acknowledged.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
-              work.answers().filter(told -> !work.has(Work.class)),
+              work.enqueueResults().filter(observed -> !work.has(Work.class)),
               work.all(Canceled.class)
-                  .filter(told -> work.all(Finished.class).noneMatch(Finished::isCanceled))
-                  .filter(told -> !work.isDecided(told.at(), Instant.MAX)))
-          .filter(told -> !work.isLost(told.at(), told.at()));
+                  .filter(observed -> work.all(Finished.class).noneMatch(Finished::isCanceled))
+                  .filter(observed -> !work.isDecided(observed.at(), Instant.MAX)))
+          .filter(observed -> !work.isLost(observed.at(), observed.at()));
     }
   },
 
-  // ---------------------------------------------------------------- 4. The life of a Work
+  // Section 4: job lifecycle
 
-  /** The answers to one command name two Works. */
-  COMMAND_HAS_ONE_WORK("A job is identified by its scope, contract name and key.") {
+  /** Detects requests with the same identity that returned different job ids. */
+  KEY_IDENTIFIES_ONE_JOB("A job is identified by its scope, contract name and key.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Enqueued.class)
-          .filter(told -> !told.work().equals(work.id()))
-          .filter(told -> !work.isLost(told.at(), told.at()));
+          .filter(observed -> !observed.work().equals(work.id()))
+          .filter(observed -> !work.isLost(observed.at(), observed.at()));
     }
   },
 
-  DISABLED_SCOPE_IS_QUIET(
+  DISABLED_SCOPE_IS_INACTIVE(
       "In a disabled scope, no job is enqueued, no attempt starts and no handoff commits.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -159,7 +159,7 @@ public enum Rule {
     }
   },
 
-  TAKEN_IN_TIME("is due, and has passed neither its deadline nor its start deadline") {
+  CLAIMED_ONLY_WHEN_DUE("is due, and has passed neither its deadline nor its start deadline") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Permit.class)
@@ -167,14 +167,14 @@ public enum Rule {
           .filter(
               permit ->
                   work.isPastDeadline(permit.at())
-                      || work.isPastLastStart(permit.at())
+                      || work.isPastStartDeadline(permit.at())
                       || (permit.at().isBefore(work.firstDue(permit.attempt()))
                           && !work.isDecided(Instant.MIN, permit.at())));
     }
   },
 
   /** A later claim that began before, or while, the earlier one was held. */
-  CLAIMS_FOLLOW_EACH_OTHER("The lease generation increases with each claim and never decreases.") {
+  CLAIMS_DO_NOT_OVERLAP("The lease generation increases with each claim and never decreases.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.successions()
@@ -189,7 +189,7 @@ public enum Rule {
   },
 
   /** An admitted permit without its lease, and a lease without its permit. */
-  CLAIM_AND_PERMIT_ARE_ONE("A worker writes the claim and its permit in one commit.") {
+  CLAIM_AND_PERMIT_ARE_ATOMIC("A worker writes the claim and its permit in one commit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -216,7 +216,7 @@ public enum Rule {
     }
   },
 
-  ONE_INVOCATION_FOR_A_PERMIT("A permit admits one invocation.") {
+  ONE_INVOCATION_PER_PERMIT("A permit admits one invocation.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Invocation.class)
@@ -228,7 +228,7 @@ public enum Rule {
     }
   },
 
-  /** A claim that was handed back, or whose worker said that nothing was sent. */
+  /** Detects an effect under a released claim or an outcome without effect. */
   NO_EFFECT_MEANS_NONE("Releasing a claim settles its permit as `no_effect`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -241,7 +241,7 @@ public enum Rule {
     }
   },
 
-  LEASE_HAS_AN_END("A lease never extends beyond the attempt timeout or the deadline.") {
+  LEASE_IS_BOUNDED("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.dispatch("leased")
@@ -250,12 +250,13 @@ public enum Rule {
                   row.lease() == null
                       || work.isPastDeadline(row.lease().until().minusNanos(1_000))
                       || work.contract()
-                          .anyMatch(contract -> row.lease().isLongerThan(contract.longestLease())));
+                          .anyMatch(
+                              contract -> row.lease().isLongerThan(contract.attemptTimeout())));
     }
   },
 
-  /** A success that neither an answer of the provider to this claim nor a decision explains. */
-  SUCCESS_IS_OF_ITS_CLAIM(
+  /** Detects a success with neither a provider response for its claim nor a resolution. */
+  SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -272,7 +273,7 @@ public enum Rule {
     }
   },
 
-  SUCCESS_IS_IN_TIME("A success is accepted only before the deadline.") {
+  SUCCESS_PRECEDES_DEADLINE("A success is accepted only before the deadline.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("applied")
@@ -281,21 +282,25 @@ public enum Rule {
     }
   },
 
-  /** An end that was told twice, wrongly or too early, or never. */
-  END_IS_TOLD_ONCE("deletes the event and runs the callback in one transaction") {
+  /** Detects duplicate, wrong, premature and missing completion callbacks. */
+  COMPLETION_CALLBACK_RUNS_ONCE("deletes the event and runs the callback in one transaction") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      List<Completion> told = work.lastTold();
+      List<Completion> observed = work.lastCompletions();
       return Stream.concat(
-          told.stream().filter(end -> told.size() > 1 || !end.state().equals(work.state())),
+          observed.stream().filter(end -> observed.size() > 1 || !end.state().equals(work.state())),
           work.all(Work.class)
-              .filter(row -> row.contract().isTold() && told.isEmpty() && work.has(AtRest.class)));
+              .filter(
+                  row ->
+                      row.contract().notifiesOnCompletion()
+                          && observed.isEmpty()
+                          && work.has(AtRest.class)));
     }
   },
 
-  // ---------------------------------------------------------------- 5. What follows an attempt
+  // Section 5: attempt outcomes
 
-  UNKNOWN_OUTCOME_IS_NOT_REPEATED(
+  AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
       "Suspended as `reconciliation_required` until the reconciler or an operator resolves it") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -324,7 +329,7 @@ public enum Rule {
     }
   },
 
-  /** Decisions make Work ready at once, and a late report hides when the earlier one came. */
+  /** Commands skip the delay, and a late outcome overwrites the original settlement time. */
   RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -337,7 +342,7 @@ public enum Rule {
     }
   },
 
-  // ---------------------------------------------------------------- 6. The fence
+  // Section 6: the fence
 
   /** An effect whose handoff is not in the ledger. */
   SENT_AFTER_THE_COMMIT("A handoff counts only after its commit is verified.") {
@@ -349,9 +354,9 @@ public enum Rule {
     }
   },
 
-  // ---------------------------------------------------------------- 7. Decisions
+  // Section 7: operator commands and reconciliation
 
-  RECONCILER_IS_ASKED_IN_TIME(
+  RECONCILER_WAITS(
       "only after the retry delay plus one lease duration, and never for `MANUAL_RESOLUTION`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -365,11 +370,7 @@ public enum Rule {
     this.sentence = sentence;
   }
 
-  /**
-   * Returns what the rule holds.
-   *
-   * @return words of {@code docs/protocol.md}
-   */
+  /** {@return the text of {@code docs/protocol.md} that this rule checks} */
   public String sentence() {
     return sentence;
   }

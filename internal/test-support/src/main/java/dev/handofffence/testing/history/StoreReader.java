@@ -28,10 +28,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what schema {@code durable} says about each Work, and the ledger: a table {@code
- * app.handoff} with a row for each handoff, written by the callback, and a table {@code app.told}
- * with a row for each end that the application was told of. Needs the rights of a superuser. The
- * time of a handoff is that of its commit, if the server tracks it.
+ * Reads facts from the schema {@code durable} and from the application's handoff and completion
+ * tables. Requires a superuser. Handoffs use the commit timestamp if the server tracks it.
  */
 final class StoreReader {
 
@@ -59,11 +57,7 @@ final class StoreReader {
   private final BiConsumer<@Nullable UUID, Fact> facts;
   private final Map<Long, Contract> contracts = new HashMap<>();
 
-  /**
-   * Makes a reader.
-   *
-   * @param facts takes each fact with its Work, or with null when it is about the whole store
-   */
+  /** The consumer receives each fact with its job id, or with null for a store-wide fact. */
   StoreReader(Connection superuser, BiConsumer<@Nullable UUID, Fact> facts) {
     this.superuser = superuser;
     this.facts = facts;
@@ -82,7 +76,7 @@ final class StoreReader {
     each(PERMITS, row -> add(row, permit(row)));
     each("SELECT * FROM durable.work_event", row -> add(row, event(row)));
     each(HANDOFFS, row -> add(row, handoff(row)));
-    each("SELECT * FROM app.told", row -> add(row, told(row)));
+    each("SELECT * FROM app.told", row -> add(row, observed(row)));
   }
 
   private void each(String query, RowReader reader) throws SQLException {
@@ -177,7 +171,7 @@ final class StoreReader {
         time(row, "committed_at"), row.getObject("worker_id", UUID.class), row.getInt("attempt"));
   }
 
-  private static Completion told(ResultSet row) throws SQLException {
+  private static Completion observed(ResultSet row) throws SQLException {
     return new Completion(time(row, "told_at"), row.getString("state"));
   }
 

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A rule of the protocol that a Work breaks.
+ * A protocol violation.
  *
- * @param rule the rule
- * @param work the Work
- * @param facts what must not be
- * @param history all that is known about the Work, in the order of time
+ * @param rule the violated rule
+ * @param work the job id
+ * @param facts the offending facts
+ * @param history all facts about the job, in chronological order
  */
 public record Violation(Rule rule, UUID work, List<String> facts, List<String> history) {
 
-  /** Returns a text for people, of several lines. */
+  /** Returns a multi-line description. */
   @Override
   public String toString() {
     return """

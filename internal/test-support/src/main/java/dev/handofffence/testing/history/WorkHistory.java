@@ -19,10 +19,10 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Everything that is known about one Work, its scope and its store, and how to ask about it. */
+/** All facts about one job, its scope and its store. */
 record WorkHistory(UUID id, List<Fact> facts) {
 
-  /** Two claims of the Work, one right after the other. */
+  /** Two consecutive claims. */
   record Succession(Permit first, Permit next) {}
 
   <F extends Fact> Stream<F> all(Class<F> kind) {
@@ -41,7 +41,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Permit.class).filter(permit -> permit.is(state));
   }
 
-  /** The permits that can have allowed this worker this attempt at this moment. */
+  /** Returns the permits that could have authorized this attempt at the given time. */
   Stream<Permit> permits(UUID worker, int attempt, Instant moment) {
     return all(Permit.class)
         .filter(permit -> permit.isOf(worker, attempt) && !permit.at().isAfter(moment));
@@ -54,17 +54,17 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .mapToObj(i -> new Succession(permits.get(i - 1), permits.get(i)));
   }
 
-  /** Answer to the application's command, if the answer named this Work. */
-  Stream<Enqueued> answers() {
-    return all(Enqueued.class).filter(told -> told.work().equals(id));
+  /** Returns the enqueue results with this job's id. */
+  Stream<Enqueued> enqueueResults() {
+    return all(Enqueued.class).filter(observed -> observed.work().equals(id));
   }
 
-  /** The contract; none when the store does not know the Work. */
+  /** The contract; none when the store does not know the job. */
   Stream<Contract> contract() {
     return all(Work.class).map(Work::contract);
   }
 
-  /** The state in which the Work is. */
+  /** The state in which the job is. */
   String state() {
     return Stream.concat(
             all(Dispatch.class).map(Dispatch::state), all(Finished.class).map(Finished::state))
@@ -72,37 +72,37 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .orElse("succeeded");
   }
 
-  /** Answer after the last decision of a person. */
-  List<Fact.Completion> lastTold() {
-    return all(Fact.Completion.class).filter(told -> !isDecided(told.at(), Instant.MAX)).toList();
+  /** Returns the completion callbacks since the last operator command. */
+  List<Fact.Completion> lastCompletions() {
+    return all(Fact.Completion.class)
+        .filter(observed -> !isDecided(observed.at(), Instant.MAX))
+        .toList();
   }
 
   boolean isRepeatable() {
     return contract().allMatch(Contract::isRepeatable);
   }
 
-  /**
-   * Whether the deadline has passed. The store forgets it with the end; the application does not.
-   */
+  /** Uses the requested deadline too, because the store drops it when the job finishes. */
   boolean isPastDeadline(Instant moment) {
     return Stream.concat(
-            all(Dispatch.class).map(Dispatch::deadline), answers().map(Enqueued::deadline))
+            all(Dispatch.class).map(Dispatch::deadline), enqueueResults().map(Enqueued::deadline))
         .flatMap(Stream::ofNullable)
         .anyMatch(deadline -> !moment.isBefore(deadline));
   }
 
   /**
-   * Whether the contract lets no attempt begin any more: its age counts from when the Work was due
-   * first. Where no caller was answered, the delay of the request is not known.
+   * Returns whether the start deadline has passed. The request's delay is known only if the enqueue
+   * was acknowledged.
    */
-  boolean isPastLastStart(Instant moment) {
+  boolean isPastStartDeadline(Instant moment) {
     return all(Work.class)
         .filter(row -> row.contract().maxAge() != null)
-        .filter(row -> !row.contract().plan().isEmpty() || answers().findAny().isPresent())
+        .filter(row -> !row.contract().plan().isEmpty() || enqueueResults().findAny().isPresent())
         .anyMatch(row -> !moment.isBefore(firstDue(1).plus(row.contract().maxAge())));
   }
 
-  /** When an attempt is due at the earliest, by the request and by the attempt plan. */
+  /** Returns the earliest due time allowed by the request and the retry schedule. */
   Instant firstDue(int attempt) {
     return all(Work.class)
         .map(row -> row.at().plus(delay(row.contract().plan(), attempt)))
@@ -112,27 +112,27 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   private Duration delay(List<Duration> plan, int attempt) {
     return plan.isEmpty()
-        ? answers().map(Enqueued::delay).findFirst().orElse(Duration.ZERO)
+        ? enqueueResults().map(Enqueued::delay).findFirst().orElse(Duration.ZERO)
         : plan.get(Math.min(attempt, plan.size()) - 1);
   }
 
-  /** Whether another epoch had followed this one. */
+  /** Returns whether the epoch had been replaced by the given time. */
   boolean isOver(int epoch, Instant moment) {
     return all(Activated.class)
         .anyMatch(next -> next.epoch() > epoch && !moment.isBefore(next.at()));
   }
 
-  /** Whether a restore can have taken away what the store recorded in this time. */
+  /** Returns whether a restore may have discarded writes from this interval. */
   boolean isLost(Instant from, Instant until) {
     return all(Restored.class)
         .anyMatch(restore -> !from.isAfter(restore.at()) && !until.isBefore(restore.stateOf()));
   }
 
   /**
-   * Whether a person had let the ended Work run again, and the store was then restored to a state
-   * between the end and that. An end that was recorded after the restore is no such case.
+   * Returns whether the finished job was retried and a restore then discarded the retry. Does not
+   * apply to a job that finished after the restore.
    */
-  boolean isForgottenSinceTheEnd(Effect effect) {
+  boolean isRetryLostInRestore(Effect effect) {
     return all(Restored.class)
         .filter(restore -> !effect.begunAt().isAfter(restore.at()))
         .filter(restore -> !effect.at().isBefore(restore.stateOf()))
@@ -140,7 +140,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
             restore -> all(Finished.class).allMatch(end -> end.at().isBefore(restore.stateOf())));
   }
 
-  /** Whether a person or a reconciler decided about the Work in this time. */
+  /** Returns whether an operator or reconciler issued a command in this interval. */
   boolean isDecided(Instant from, Instant until) {
     return all(Event.class)
         .filter(event -> event.actor() != null)
@@ -156,9 +156,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Whether an attempt began before the retry delay had passed. An attempt plan has no delays. A
-   * permit that was settled after the next one was granted has got its state for a second time, by
-   * a proof: when it was settled first is not known any more.
+   * Returns whether an attempt started before its retry delay elapsed. Ignores retry schedules, and
+   * permits whose settlement time was overwritten by later evidence.
    */
   boolean isTooSoon(Succession pair) {
     return !pair.first().isSettledAfter(pair.next().at())
@@ -168,18 +167,18 @@ record WorkHistory(UUID id, List<Fact> facts) {
             .anyMatch(pair.first()::isSettledAfter);
   }
 
-  /** Whether a reconciler was asked before the retry delay and one lease had passed, or at all. */
-  boolean isTooSoon(Reconciliation question) {
+  /** Returns whether a reconciler was called too early or must not have been called. */
+  boolean isTooSoon(Reconciliation reconciliation) {
     return contract()
         .anyMatch(
             contract ->
                 contract.safety().equals("manual_resolution")
-                    || suspendedBefore(question.at())
-                        .map(since -> since.plus(contract.pauseBeforeQuestions()))
-                        .anyMatch(question.at()::isBefore));
+                    || suspendedBefore(reconciliation.at())
+                        .map(since -> since.plus(contract.reconciliationDelay()))
+                        .anyMatch(reconciliation.at()::isBefore));
   }
 
-  /** When the Work was suspended, for the last time before a moment. */
+  /** Returns the last suspension before the given time. */
   private Stream<Instant> suspendedBefore(Instant moment) {
     return all(Event.class)
         .filter(event -> event.event().equals("suspended"))
@@ -189,7 +188,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .stream();
   }
 
-  /** All facts in the order of time. */
+  /** Returns all facts in chronological order. */
   List<String> timeline() {
     return facts.stream().sorted(Comparator.comparing(Fact::at)).map(Fact::toString).toList();
   }

@@ -1,9 +1,7 @@
 /**
- * Checks the history of a store against {@code docs/protocol.md}, from facts alone.
+ * Checks a store's history against {@code docs/protocol.md}.
  *
- * <p>The package is written from the protocol and the schema. It cannot see the library: Maven
- * builds this module before it. So the checker cannot repeat a mistake of the library by calling
- * the code that has it.
+ * <p>This package does not depend on the library, so it cannot inherit the library's bugs.
  */
 @NullMarked
 package dev.handofffence.testing.history;

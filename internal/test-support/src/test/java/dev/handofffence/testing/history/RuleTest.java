@@ -1,19 +1,19 @@
 package dev.handofffence.testing.history;
 
-import static dev.handofffence.testing.history.Story.ALICE;
-import static dev.handofffence.testing.history.Story.BOB;
-import static dev.handofffence.testing.history.Story.WORK;
-import static dev.handofffence.testing.history.Story.accepted;
-import static dev.handofffence.testing.history.Story.at;
-import static dev.handofffence.testing.history.Story.attempt;
-import static dev.handofffence.testing.history.Story.effect;
-import static dev.handofffence.testing.history.Story.ended;
-import static dev.handofffence.testing.history.Story.held;
-import static dev.handofffence.testing.history.Story.inDoubt;
-import static dev.handofffence.testing.history.Story.leased;
-import static dev.handofffence.testing.history.Story.permit;
-import static dev.handofffence.testing.history.Story.ready;
-import static dev.handofffence.testing.history.Story.succeeded;
+import static dev.handofffence.testing.history.HistoryBuilder.ALICE;
+import static dev.handofffence.testing.history.HistoryBuilder.BOB;
+import static dev.handofffence.testing.history.HistoryBuilder.WORK;
+import static dev.handofffence.testing.history.HistoryBuilder.accepted;
+import static dev.handofffence.testing.history.HistoryBuilder.ambiguous;
+import static dev.handofffence.testing.history.HistoryBuilder.at;
+import static dev.handofffence.testing.history.HistoryBuilder.attempt;
+import static dev.handofffence.testing.history.HistoryBuilder.effect;
+import static dev.handofffence.testing.history.HistoryBuilder.ended;
+import static dev.handofffence.testing.history.HistoryBuilder.held;
+import static dev.handofffence.testing.history.HistoryBuilder.leased;
+import static dev.handofffence.testing.history.HistoryBuilder.permit;
+import static dev.handofffence.testing.history.HistoryBuilder.ready;
+import static dev.handofffence.testing.history.HistoryBuilder.succeeded;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,72 +44,73 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Each rule has a history that breaks it, and one that is almost the same and breaks none. */
+/** Tests each rule with a violating history and a nearly identical valid one. */
 class RuleTest {
 
   private static final UUID OTHER = UUID.fromString("00000000-0000-0000-0000-00000000000f");
 
-  private static final Map<Rule, Story> BROKEN = new EnumMap<>(Rule.class);
-  private static final Map<Rule, Story> SOUND = new EnumMap<>(Rule.class);
+  private static final Map<Rule, HistoryBuilder> BROKEN = new EnumMap<>(Rule.class);
+  private static final Map<Rule, HistoryBuilder> SOUND = new EnumMap<>(Rule.class);
 
-  private static void rule(Rule rule, Story broken, Story sound) {
+  private static void rule(Rule rule, HistoryBuilder broken, HistoryBuilder sound) {
     BROKEN.put(rule, broken);
     SOUND.put(rule, sound);
   }
 
   static {
     rule(
-        Rule.DISPATCH_ROW_HAS_A_WORK,
+        Rule.DISPATCH_ROW_HAS_A_JOB,
         ready("idempotent").without(Work.class).without(Enqueued.class),
         ready("idempotent").without(Enqueued.class));
     rule(
-        Rule.PROVIDER_KEY_IS_THE_WORK,
+        Rule.PROVIDER_KEY_IS_THE_JOB_ID,
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, WORK, true, at(20))));
-    rule(Rule.DISPATCH_ROW_GOES_WITH_THE_END, ended("failed").and(leased(500)), ended("failed"));
+    rule(Rule.FINISHED_JOB_HAS_NO_DISPATCH_ROW, ended("failed").and(leased(500)), ended("failed"));
     rule(
-        Rule.UNRESOLVED_PERMIT_IS_DOUBT,
+        Rule.UNRESOLVED_PERMIT_IS_AMBIGUOUS,
         ready("idempotent").and(permit(1, 1, "unresolved", 10, 60)),
         ready("idempotent").and(permit(1, 1, "no_effect", 10, 60)));
     rule(
-        Rule.NO_FAILURE_IN_DOUBT,
+        Rule.AMBIGUOUS_JOB_NEVER_FAILS,
         ended("failed").and(permit(2, 2, "unresolved", 160, 200)),
         ended("failed").and(permit(2, 2, "no_effect", 160, 200)));
     rule(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT, accepted("idempotent"), succeeded("idempotent"));
     rule(
-        Rule.EVERY_WORK_ENDS,
-        inDoubt("manual_resolution").and(new AtRest(at(900))),
+        Rule.EVERY_JOB_FINISHES,
+        ambiguous("manual_resolution").and(new AtRest(at(900))),
         succeeded("manual_resolution")
             .and(new Completion(at(70), "succeeded"), new AtRest(at(900))));
     rule(
-        Rule.NOTHING_OF_AN_OLD_EPOCH_COMMITS,
+        Rule.OLD_EPOCH_NEVER_COMMITS,
         succeeded("idempotent").and(new Activated(at(30), 2)),
         succeeded("idempotent").and(new Activated(at(31), 2)));
     rule(
         Rule.HANDOFF_HOLDS_ITS_CLAIM,
-        inDoubt("idempotent").and(new Handoff(at(61), ALICE, 1)),
-        inDoubt("idempotent").and(new Handoff(at(60), ALICE, 1)));
+        ambiguous("idempotent").and(new Handoff(at(61), ALICE, 1)),
+        ambiguous("idempotent").and(new Handoff(at(60), ALICE, 1)));
     rule(
-        Rule.WHAT_WAS_TOLD_STAYS,
+        Rule.ACKNOWLEDGED_WRITE_IS_DURABLE,
         ended("failed").and(new Canceled(at(60))),
         ended("canceled").and(new Canceled(at(60))));
     rule(
-        Rule.COMMAND_HAS_ONE_WORK,
+        Rule.KEY_IDENTIFIES_ONE_JOB,
         succeeded("idempotent")
             .and(new Enqueued(at(2), OTHER, "tenant/command", Duration.ZERO, null)),
         succeeded("idempotent")
             .and(new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, null)));
     rule(
-        Rule.DISABLED_SCOPE_IS_QUIET,
+        Rule.DISABLED_SCOPE_IS_INACTIVE,
         succeeded("idempotent").and(new Disabled(at(29))),
         succeeded("idempotent").and(new Disabled(at(30))));
-    rule(Rule.TAKEN_IN_TIME, succeeded("idempotent").and(deadline(10)), ready("idempotent"));
     rule(
-        Rule.CLAIMS_FOLLOW_EACH_OTHER,
-        inDoubt("idempotent").and(permit(2, 1, "unresolved", 59, 300)),
-        inDoubt("idempotent").and(permit(2, 1, "unresolved", 60, 300)));
+        Rule.CLAIMED_ONLY_WHEN_DUE, succeeded("idempotent").and(deadline(10)), ready("idempotent"));
     rule(
-        Rule.CLAIM_AND_PERMIT_ARE_ONE,
+        Rule.CLAIMS_DO_NOT_OVERLAP,
+        ambiguous("idempotent").and(permit(2, 1, "unresolved", 59, 300)),
+        ambiguous("idempotent").and(permit(2, 1, "unresolved", 60, 300)));
+    rule(
+        Rule.CLAIM_AND_PERMIT_ARE_ATOMIC,
         accepted("idempotent").and(leased(500), held(BOB)),
         accepted("idempotent").and(leased(500), held(ALICE)));
     rule(
@@ -119,9 +120,9 @@ class RuleTest {
         accepted("idempotent")
             .and(leased(500), held(ALICE), new Invocation(at(20), ALICE, 1, true)));
     rule(
-        Rule.ONE_INVOCATION_FOR_A_PERMIT,
-        inDoubt("idempotent").and(attempt(1)).and(new Invocation(at(70), ALICE, 1, true)),
-        inDoubt("idempotent")
+        Rule.ONE_INVOCATION_PER_PERMIT,
+        ambiguous("idempotent").and(attempt(1)).and(new Invocation(at(70), ALICE, 1, true)),
+        ambiguous("idempotent")
             .and(attempt(1))
             .and(new Invocation(at(70), ALICE, 1, true), permit(2, 1, "unresolved", 65, 90)));
     rule(
@@ -132,11 +133,11 @@ class RuleTest {
             .and(attempt(1))
             .without(Effect.class));
     rule(
-        Rule.LEASE_HAS_AN_END,
+        Rule.LEASE_IS_BOUNDED,
         accepted("idempotent").and(leased(5_011), held(ALICE)),
         accepted("idempotent").and(leased(5_010), held(ALICE)));
     rule(
-        Rule.SUCCESS_IS_OF_ITS_CLAIM,
+        Rule.SUCCESS_MATCHES_ITS_CLAIM,
         accepted("idempotent")
             .and(permit(1, 1, "unresolved", 10, 60), permit(2, 2, "applied", 160, 200))
             .and(attempt(1)),
@@ -144,37 +145,37 @@ class RuleTest {
             .and(permit(1, 1, "applied", 10, 60), permit(2, 2, "unresolved", 160, 200))
             .and(attempt(1)));
     rule(
-        Rule.SUCCESS_IS_IN_TIME,
+        Rule.SUCCESS_PRECEDES_DEADLINE,
         succeeded("idempotent").and(deadline(60)),
         succeeded("idempotent").and(deadline(61)));
     rule(
-        Rule.END_IS_TOLD_ONCE,
+        Rule.COMPLETION_CALLBACK_RUNS_ONCE,
         ended("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),
         ended("failed").and(new Completion(at(70), "failed")));
     rule(
-        Rule.UNKNOWN_OUTCOME_IS_NOT_REPEATED,
-        inDoubt("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
-        inDoubt("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
+        Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED,
+        ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
+        ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
     rule(
         Rule.NO_SECOND_EFFECT,
         succeeded("manual_resolution").and(effect(50)),
         succeeded("provider_keyed").and(effect(50)));
     rule(
         Rule.ATTEMPTS_ARE_LIMITED,
-        inDoubt("idempotent").and(permit(2, 4, "unresolved", 900, 950)),
-        inDoubt("idempotent").and(permit(2, 3, "unresolved", 900, 950)));
+        ambiguous("idempotent").and(permit(2, 4, "unresolved", 900, 950)),
+        ambiguous("idempotent").and(permit(2, 3, "unresolved", 900, 950)));
     rule(
         Rule.RETRY_WAITS,
-        inDoubt("idempotent").and(permit(2, 2, "unresolved", 159, 200)),
-        inDoubt("idempotent").and(permit(2, 2, "unresolved", 160, 200)));
+        ambiguous("idempotent").and(permit(2, 2, "unresolved", 159, 200)),
+        ambiguous("idempotent").and(permit(2, 2, "unresolved", 160, 200)));
     rule(
         Rule.SENT_AFTER_THE_COMMIT,
         succeeded("idempotent").without(Handoff.class).and(new Handoff(at(41), ALICE, 1)),
         succeeded("idempotent").without(Handoff.class).and(new Handoff(at(40), ALICE, 1)));
     rule(
-        Rule.RECONCILER_IS_ASKED_IN_TIME,
-        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(559))),
-        inDoubt("reconcile_before_retry").and(suspended(60), new Reconciliation(at(560))));
+        Rule.RECONCILER_WAITS,
+        ambiguous("reconcile_before_retry").and(suspended(60), new Reconciliation(at(559))),
+        ambiguous("reconcile_before_retry").and(suspended(60), new Reconciliation(at(560))));
   }
 
   private static Enqueued deadline(int millis) {
@@ -187,7 +188,7 @@ class RuleTest {
 
   @ParameterizedTest
   @EnumSource
-  void brokenHistory_isNamed(Rule rule) {
+  void brokenHistory_isReported(Rule rule) {
     assertThat(rule.breaches(requireNonNull(BROKEN.get(rule)).history())).isNotEmpty();
   }
 
@@ -197,67 +198,68 @@ class RuleTest {
     assertThat(HistoryChecker.violations(requireNonNull(SOUND.get(rule)).history())).isEmpty();
   }
 
-  /** What the protocol says is what the checker holds; a change of the page is seen here. */
+  /** Fails if the protocol changes a sentence that a rule quotes. */
   @ParameterizedTest
   @EnumSource
-  void sentence_isOfTheProtocol(Rule rule) throws IOException {
+  void sentence_isQuotedFromTheProtocol(Rule rule) throws IOException {
     String page = Files.readString(Path.of("../../docs/protocol.md")).replaceAll("\\s+", " ");
 
     assertThat(page.contains(rule.sentence())).as(rule.sentence()).isTrue();
   }
 
   @Test
-  void effectOfAnEndedWorkThatRanAgain_mayBeLostWithARestore() {
-    Story again = ended("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
+  void effectOfAFinishedJobThatRanAgain_mayBeLostWithARestore() {
+    HistoryBuilder again = ended("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
 
-    assertThat(Rule.NO_FAILURE_IN_DOUBT.breaches(again.history())).isNotEmpty();
+    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(again.history())).isNotEmpty();
     assertThat(
-            Rule.NO_FAILURE_IN_DOUBT.breaches(again.and(new Restored(at(100), at(70))).history()))
+            Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(
+                again.and(new Restored(at(100), at(70))).history()))
         .isEmpty();
   }
 
   @Test
   void endAfterARestore_isStillWrongWithAnEffectThatWasLost() {
-    Story ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
+    HistoryBuilder ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
 
-    assertThat(Rule.NO_FAILURE_IN_DOUBT.breaches(ended.history())).isNotEmpty();
+    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(ended.history())).isNotEmpty();
   }
 
-  /** A Work of the soak was once accused of an attempt that began in time. */
+  /** The request's delay does not count toward the maximum age. */
   @Test
-  void ageOfAWork_countsFromWhenItWasDue() {
-    Story delayed =
+  void ageOfAJob_countsFromWhenItWasDue() {
+    HistoryBuilder delayed =
         accepted("idempotent")
             .without(Enqueued.class)
             .and(new Enqueued(at(1), WORK, "tenant/command", Duration.ofSeconds(1), null));
 
     delayed.and(permit(1, 1, "unresolved", 10_999, 11_100));
-    assertThat(Rule.TAKEN_IN_TIME.breaches(delayed.history())).isEmpty();
+    assertThat(Rule.CLAIMED_ONLY_WHEN_DUE.breaches(delayed.history())).isEmpty();
 
     delayed.and(permit(2, 2, "unresolved", 11_000, 11_100));
-    assertThat(Rule.TAKEN_IN_TIME.breaches(delayed.history())).isNotEmpty();
+    assertThat(Rule.CLAIMED_ONLY_WHEN_DUE.breaches(delayed.history())).isNotEmpty();
   }
 
   @Test
-  void endThatIsNotTold_isNamedWhenThereWasTime() {
+  void missingCompletionCallback_isReportedWhenThereWasTime() {
     assertThat(HistoryChecker.violations(ended("failed").and(new AtRest(at(900))).history()))
         .extracting(Violation::rule)
-        .containsExactly(Rule.END_IS_TOLD_ONCE);
+        .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
 
   @Test
-  void endThatIsToldAsAnother_isNamed() {
+  void completionCallbackWithWrongState_isReported() {
     assertThat(
             HistoryChecker.violations(
                 ended("failed").and(new Completion(at(70), "canceled")).history()))
         .extracting(Violation::rule)
-        .containsExactly(Rule.END_IS_TOLD_ONCE);
+        .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
 
-  /** A person lets it run again, so it ends once more and is told once more. */
+  /** A retried job finishes again and gets another callback. */
   @Test
-  void workThatRunsAgain_isToldOfEachEnd() {
-    Story again =
+  void retriedJob_getsACallbackPerCompletion() {
+    HistoryBuilder again =
         ended("failed")
             .and(
                 new Completion(at(70), "failed"),
@@ -265,7 +267,7 @@ class RuleTest {
                 new AtRest(at(900)));
     assertThat(HistoryChecker.violations(again.history()))
         .extracting(Violation::rule)
-        .containsExactly(Rule.END_IS_TOLD_ONCE);
+        .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
 
     assertThat(HistoryChecker.violations(again.and(new Completion(at(90), "failed")).history()))
         .isEmpty();
@@ -273,7 +275,7 @@ class RuleTest {
 
   @Test
   void permitLostWithARestoredStore_isNoViolation() {
-    Story lost = ready("idempotent").and(attempt(1)).without(Handoff.class);
+    HistoryBuilder lost = ready("idempotent").and(attempt(1)).without(Handoff.class);
     assertThat(HistoryChecker.violations(lost.history())).isNotEmpty();
 
     assertThat(HistoryChecker.violations(lost.and(new Restored(at(70), at(5))).history()))
@@ -281,8 +283,8 @@ class RuleTest {
   }
 
   @Test
-  void workTakenAfterItsDeadline_hasALeaseOfNobodyAndNoPermit() {
-    Story taken =
+  void jobClaimedAfterItsDeadline_hasAnOwnerlessLeaseAndNoPermit() {
+    HistoryBuilder taken =
         accepted("idempotent")
             .and(new Dispatch(at(0), "leased", 1, 1, false, at(9), new Lease(null, at(9), at(9))));
 
@@ -291,7 +293,7 @@ class RuleTest {
 
   @Test
   void proofOfNoEffect_settlesEarlierPermitsAgain() {
-    Story proven =
+    HistoryBuilder proven =
         ended("failed")
             .without(Permit.class)
             .and(permit(1, 1, "no_effect", 10, 900), permit(2, 2, "no_effect", 160, 900));
@@ -301,12 +303,12 @@ class RuleTest {
 
   @Test
   void successByADecision_needsAnEffectOfAnyClaim() {
-    Story decided =
+    HistoryBuilder decided =
         accepted("manual_resolution")
             .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann"));
     assertThat(HistoryChecker.violations(decided.history()))
         .extracting(Violation::rule)
-        .containsExactly(Rule.SUCCESS_IS_OF_ITS_CLAIM);
+        .containsExactly(Rule.SUCCESS_MATCHES_ITS_CLAIM);
 
     assertThat(HistoryChecker.violations(decided.and(attempt(1)).history())).isEmpty();
   }

@@ -1,0 +1,73 @@
+package dev.handofffence.crash;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Ledger;
+import dev.handofffence.fixture.ProviderLine;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Locale;
+import javax.sql.DataSource;
+
+/** An executor that follows protocol section 8 and passes every breakpoint. */
+record BreakpointExecutor(
+    WorkContract<String, String> contract,
+    DataSource database,
+    ProviderLine provider,
+    Breakpoints breakpoints)
+    implements WorkExecutor<String, String> {
+
+  /** Uses fixed names so that all JVMs share the contracts. */
+  static WorkContract<String, String> definition(ProviderSafety safety) {
+    return WorkContract.of(
+            "notices." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
+        .retryPolicy(
+            RetryPolicy.maxAttempts(5).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+    breakpoints.reach(Breakpoint.CLAIMED);
+    String begun = provider.begin(work);
+    breakpoints.reach(Breakpoint.STARTED);
+    try (Connection transaction = database.getConnection()) {
+      transaction.setAutoCommit(false);
+      OperationResult<HandoffResult> decision = decide(transaction, work);
+      if (decision instanceof OperationResult.Failure<HandoffResult> refused) {
+        transaction.rollback();
+        breakpoints.refused(contract.providerSafety(), refused.problem());
+        return WorkExit.retryBeforeEffect(refused.problem().code());
+      }
+      HandoffResult handoff = decision.orElseThrow();
+      if (!handoff.handoffPrepared()) {
+        transaction.rollback();
+        return WorkExit.ambiguous("prepared_earlier");
+      }
+      breakpoints.reach(Breakpoint.DECIDED);
+      transaction.commit();
+      work.fence().requireCommitted(handoff);
+    }
+    breakpoints.reach(Breakpoint.HANDED_OFF);
+    provider.send(work, begun, true);
+    breakpoints.reach(Breakpoint.SENT);
+    return WorkExit.succeeded("sent");
+  }
+
+  /** Ignores the attempt's token, so that the result depends only on the database. */
+  private OperationResult<HandoffResult> decide(
+      Connection transaction, WorkContext<String, String> work) throws Exception {
+    return work.fence()
+        .execute(
+            transaction,
+            (connection, token) ->
+                Ledger.prepare(connection, work, provider.worker(work), contract.providerSafety()),
+            CancellationToken.none());
+  }
+}

@@ -1,0 +1,23 @@
+package dev.handofffence.crash;
+
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+
+/** Observes an attempt and can block it at a breakpoint. */
+interface Breakpoints {
+
+  Breakpoints NONE =
+      new Breakpoints() {
+        @Override
+        public void reach(Breakpoint breakpoint) {}
+
+        @Override
+        public void refused(ProviderSafety safety, Problem problem) {}
+      };
+
+  /** Blocks until the attempt may continue. */
+  void reach(Breakpoint breakpoint) throws InterruptedException;
+
+  /** Called when the fence refuses a job. */
+  void refused(ProviderSafety safety, Problem problem);
+}

@@ -1,0 +1,26 @@
+package dev.handofffence.crash;
+
+import dev.handofffence.fixture.ChildJvm;
+import dev.handofffence.testing.history.Violation;
+import java.util.stream.Collectors;
+
+/** A child process that runs a fault's scenario and prints the violated rules. */
+final class FaultMain {
+
+  private FaultMain() {}
+
+  /** Arguments: the fault and a value for {@code FENCE_TEST_JDBC_URL}. */
+  public static void main(String[] arguments) throws Exception {
+    ChildJvm.endWithParent(() -> {});
+    System.setProperty("FENCE_TEST_JDBC_URL", arguments[1]);
+    CrashFixture fixture = new CrashFixture();
+    Fault.valueOf(arguments[0]).runScenario(fixture);
+    ChildJvm.print(
+        fixture.violations().stream()
+            .map(Violation::rule)
+            .map(Enum::name)
+            .distinct()
+            .collect(Collectors.joining(" ", "broken: ", "")));
+    System.exit(0);
+  }
+}

@@ -1,0 +1,123 @@
+package dev.handofffence.handoff;
+
+import dev.handofffence.Problem;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.PermittedWork.Row;
+import java.util.function.BiConsumer;
+
+/** Every cause of a refusal, in the order of protocol section 6. Each changes one condition. */
+enum RefusalCause {
+  SCHEMA_MISSING(
+      Problem.SCHEMA_MISSING,
+      Stage.STORE,
+      (database, work) -> database.execute("ALTER SCHEMA durable RENAME TO durable_gone")),
+  SCHEMA_TOO_OLD(
+      Problem.SCHEMA_TOO_OLD,
+      Stage.STORE,
+      store("schema_version = 0, min_writer_version = 0, min_reader_version = 0")),
+  SCHEMA_TOO_NEW(
+      Problem.SCHEMA_TOO_NEW, Stage.STORE, store("schema_version = 2, min_writer_version = 2")),
+  SCHEMA_INCONSISTENT(Problem.SCHEMA_INCONSISTENT, Stage.STORE, store("min_reader_version = 2")),
+  OTHER_STORE(Problem.STORE_MISMATCH, Stage.STORE, store("store_id = gen_random_uuid()")),
+  OTHER_EPOCH(Problem.EPOCH_MISMATCH, Stage.STORE, store("active_epoch = gen_random_uuid()")),
+  SCOPE_NOT_FOUND(
+      Problem.SCOPE_NOT_FOUND,
+      Stage.SCOPE,
+      (database, work) ->
+          database.unchecked(
+              "DELETE FROM durable.scope WHERE scope_id = '" + work.scopeId() + "'")),
+  SCOPE_DISABLED(Problem.SCOPE_DISABLED, Stage.SCOPE, (database, work) -> work.disableScope()),
+  WORK_NOT_FOUND(Problem.WORK_NOT_FOUND, Stage.WORK, (database, work) -> work.delete(Row.WORK)),
+  WORK_FAILED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'failed'")),
+  WORK_CANCELED(Problem.WORK_TERMINAL, Stage.WORK, row(Row.WORK, "final_state = 'canceled'")),
+  /** A job with neither a dispatch row nor a final state has succeeded. */
+  WORK_SUCCEEDED(
+      Problem.WORK_TERMINAL, Stage.DISPATCH, (database, work) -> work.delete(Row.DISPATCH)),
+  DISPATCH_READY(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("state = 'ready'")),
+  DISPATCH_SUSPENDED(
+      Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("state = 'suspended', lease_owner = NULL")),
+  DISPATCH_LEASE_GENERATION(
+      Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_generation = lease_generation + 1")),
+  DISPATCH_OWNER(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_owner = gen_random_uuid()")),
+  DISPATCH_EPOCH(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("epoch_no = epoch_no + 1")),
+  PERMIT_ABSENT(Problem.PERMIT_INVALID, Stage.PERMIT, (database, work) -> work.delete(Row.PERMIT)),
+  PERMIT_NO_EFFECT(Problem.PERMIT_INVALID, Stage.PERMIT, permit("no_effect")),
+  PERMIT_APPLIED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("applied")),
+  PERMIT_UNRESOLVED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("unresolved")),
+  CANCELLATION_REQUESTED(
+      Problem.CANCELLATION_REQUESTED,
+      Stage.TIMES,
+      dispatch("cancel_requested_at = clock_timestamp()")),
+  LEASE_EXPIRED(
+      Problem.LEASE_EXPIRED, Stage.TIMES, dispatch("lease_expires_at = clock_timestamp()")),
+  DEADLINE_PASSED(
+      Problem.DEADLINE_PASSED, Stage.TIMES, dispatch("deadline_at = clock_timestamp()"));
+
+  /** The step that detects the cause. Later rows are not locked. */
+  enum Stage {
+    STORE,
+    SCOPE,
+    WORK,
+    DISPATCH,
+    PERMIT,
+    TIMES
+  }
+
+  private final Problem problem;
+  private final Stage stage;
+
+  @SuppressWarnings("ImmutableEnumChecker") // the lambdas are stateless
+  private final BiConsumer<DurableDatabase, PermittedWork> change;
+
+  RefusalCause(Problem problem, Stage stage, BiConsumer<DurableDatabase, PermittedWork> change) {
+    this.problem = problem;
+    this.stage = stage;
+    this.change = change;
+  }
+
+  Problem problem() {
+    return problem;
+  }
+
+  Stage stage() {
+    return stage;
+  }
+
+  /** Applies the change as the superuser, bypassing triggers and foreign keys. */
+  void apply(DurableDatabase database, PermittedWork work) {
+    change.accept(database, work);
+  }
+
+  /** Restores the schema and the store row, which all tests share. */
+  static void repair(DurableDatabase database) {
+    database.execute(
+        """
+        DO $$ BEGIN
+          IF to_regnamespace('durable_gone') IS NOT NULL THEN
+            ALTER SCHEMA durable_gone RENAME TO durable;
+          END IF;
+        END $$;
+        UPDATE durable.store
+        SET store_id = '%s', active_epoch = '%s', schema_version = 1, min_reader_version = 1,
+            min_writer_version = 1
+        """
+            .formatted(database.store().storeId(), database.store().epoch()));
+  }
+
+  private static BiConsumer<DurableDatabase, PermittedWork> store(String assignments) {
+    return (database, work) -> database.execute("UPDATE durable.store SET " + assignments);
+  }
+
+  private static BiConsumer<DurableDatabase, PermittedWork> dispatch(String assignments) {
+    return row(Row.DISPATCH, assignments);
+  }
+
+  private static BiConsumer<DurableDatabase, PermittedWork> permit(String state) {
+    return row(Row.PERMIT, "state = '" + state + "', settled_at = clock_timestamp()");
+  }
+
+  private static BiConsumer<DurableDatabase, PermittedWork> row(Row row, String assignments) {
+    return (database, work) -> work.update(row, assignments);
+  }
+}

@@ -1,0 +1,162 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Tables.Dispatch;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** One step in a job's lifecycle, applied to the model without concurrency. */
+enum Action {
+  CLAIM,
+  /** The holder of the last claim hands off. */
+  HAND_OFF,
+  SUCCEED(Exit.SUCCEEDED),
+  FAIL_AND_RETRY(Exit.RETRY),
+  FAIL(Exit.NO_EFFECT),
+  HAND_BACK(Exit.CLAIM_RELEASED),
+  POSTPONE(Exit.POSTPONED),
+  DECLINE(Exit.UNAVAILABLE),
+  END_UNKNOWN(Exit.UNKNOWN),
+  /** The holder of the last claim, which is no longer current, reports that nothing was sent. */
+  REPORT_LATE,
+  SETTLE_OVERDUE,
+  CANCEL,
+  PROVE_APPLIED,
+  PROVE_NOT_APPLIED,
+  RUN_AGAIN,
+  RELEASE,
+  /** Releases jobs of older epochs after a rotation without a restore. */
+  RELEASE_SCOPE,
+  DISABLE_SCOPE,
+  ROTATE_EPOCH,
+  LEASE_ENDS,
+  DEADLINE_PASSES;
+
+  static final String PREPARED = "prepared";
+  static final String REFUSED = "refused";
+  static final String NOTHING = "nothing";
+
+  /** The outcome of the current claim, or null if this action does not end it. */
+  final @Nullable Exit exit;
+
+  Action() {
+    this(null);
+  }
+
+  Action(@Nullable Exit exit) {
+    this.exit = exit;
+  }
+
+  /** Returns whether the action can be attempted in this state. */
+  boolean isPossible(Tables t) {
+    boolean isClaimed = t.dispatch == Dispatch.LEASED && !t.isOfOlderEpoch();
+    return switch (this) {
+      case HAND_OFF -> t.lastPermit() > 0;
+      case REPORT_LATE -> t.lastPermit() > 0 && !isClaimed;
+      case LEASE_ENDS -> t.dispatch == Dispatch.LEASED && !t.leaseEnded;
+      case DEADLINE_PASSES -> !t.hasEnded() && !t.deadlinePassed;
+      case ROTATE_EPOCH -> !t.isOfOlderEpoch();
+      case DISABLE_SCOPE -> !t.scopeDisabled;
+      default -> exit == null || isClaimed;
+    };
+  }
+
+  /** Applies the action and returns its result. */
+  String on(Tables t, Transitions transitions) {
+    if (exit != null) {
+      transitions.end(t, exit);
+      return state(t);
+    }
+    switch (this) {
+      case CLAIM -> {
+        if (!transitions.mayClaim(t, t.epoch)) {
+          return NOTHING;
+        }
+        transitions.claim(t);
+        return "claim %d, attempt %d".formatted(t.generation, t.attempt);
+      }
+      case HAND_OFF -> {
+        return handOff(t);
+      }
+      case REPORT_LATE -> {
+        transitions.reportLate(t, t.lastPermit());
+        return "late";
+      }
+      case SETTLE_OVERDUE -> {
+        if (!transitions.isOverdue(t)) {
+          return NOTHING;
+        }
+        transitions.settleOverdue(t);
+        return state(t);
+      }
+      case RELEASE_SCOPE -> {
+        if (t.hasEnded() || !t.isOfOlderEpoch()) {
+          return "0";
+        } else if (t.scopeDisabled) {
+          return REFUSED;
+        }
+        transitions.release(t, false);
+        return "1";
+      }
+      case DISABLE_SCOPE -> {
+        boolean isSuspended = t.dispatch == Dispatch.READY || t.dispatch == Dispatch.LEASED;
+        transitions.disableScope(t);
+        return isSuspended ? "1" : "0";
+      }
+      case ROTATE_EPOCH -> t.epoch++;
+      case LEASE_ENDS -> t.leaseEnded = true;
+      case DEADLINE_PASSES -> {
+        t.deadlinePassed = true;
+        t.leaseEnded = t.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
+      }
+      default -> {
+        return decide(t, transitions);
+      }
+    }
+    return "";
+  }
+
+  /** Returns the refusal that comes first (section 6 of the protocol). */
+  private static String handOff(Tables t) {
+    if (t.scopeDisabled) {
+      return "scope_disabled";
+    } else if (t.hasEnded()) {
+      return "work_terminal";
+    } else if (t.dispatch != Dispatch.LEASED || t.isOfOlderEpoch()) {
+      return "claim_lost";
+    } else if (t.cancelRequested) {
+      return "cancellation_requested";
+    } else if (t.leaseEnded) {
+      return "lease_expired";
+    }
+    return t.deadlinePassed ? "deadline_passed" : PREPARED;
+  }
+
+  private String decide(Tables t, Transitions transitions) {
+    boolean isAllowed =
+        switch (this) {
+          case CANCEL -> transitions.mayCancel(t);
+          case PROVE_APPLIED, PROVE_NOT_APPLIED -> transitions.mayProve(t);
+          case RUN_AGAIN -> transitions.mayRetry(t);
+          default -> transitions.mayRelease(t);
+        };
+    if (!isAllowed) {
+      return REFUSED;
+    }
+    switch (this) {
+      case CANCEL -> transitions.cancel(t);
+      case PROVE_APPLIED -> transitions.proveApplied(t);
+      case PROVE_NOT_APPLIED -> transitions.proveNotApplied(t);
+      case RUN_AGAIN -> transitions.retry(t);
+      default -> transitions.release(t, true);
+    }
+    return state(t);
+  }
+
+  private static String state(Tables t) {
+    if (t.hasSucceeded()) {
+      return "succeeded";
+    }
+    Enum<?> state = t.hasEnded() ? t.work : t.dispatch;
+    return state.name().toLowerCase(Locale.ROOT);
+  }
+}

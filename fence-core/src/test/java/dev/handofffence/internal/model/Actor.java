@@ -1,0 +1,97 @@
+package dev.handofffence.internal.model;
+
+import org.jspecify.annotations.Nullable;
+
+/** A worker, the application or an operator. */
+final class Actor {
+
+  /** The actor's position in its workflow. */
+  enum Step {
+    IDLE,
+    /** A worker has a claim that it has not started. */
+    CLAIMED,
+    /** Its handoff has locked the rows, and the callback runs. */
+    IN_HANDOFF,
+    /** The response to the handoff's commit was lost. */
+    COMMIT_UNKNOWN,
+    /** Its handoff has committed: it may send. */
+    PREPARED,
+    /** The executor has returned, but its outcome is not yet recorded. */
+    ENDED,
+    /** The application or an operator has read the job and is about to issue a command. */
+    DECIDES,
+    /** The application has read the row of the job, and not yet its dispatch row. */
+    READS
+  }
+
+  /** The evidence for a command. */
+  enum Proof {
+    APPLIED("learns from the provider that the effect happened", "proves the effect"),
+    NOT_APPLIED("learns from the provider that there is no effect", "proves that there is none"),
+    /** A retry needs no evidence. */
+    NONE("reads the job", "runs the job again");
+
+    final String observation;
+
+    final String decision;
+
+    Proof(String observation, String decision) {
+      this.observation = observation;
+      this.decision = decision;
+    }
+  }
+
+  private static final Step[] STEPS = Step.values();
+  private static final Exit[] EXITS = Exit.values();
+  private static final Proof[] EVIDENCE = Proof.values();
+  private static final Transaction[] TRANSACTIONS = Transaction.values();
+
+  Step step = Step.IDLE;
+
+  /** A transaction that relies on an unlocked read. Set only if a rule is disabled. */
+  @Nullable Transaction trusts;
+
+  int epoch;
+
+  // A worker's claim
+  int generation;
+  Exit exit = Exit.SUCCEEDED;
+
+  /** The handoff's transaction was lost in a crash, so its id can be reused. */
+  boolean isForgotten;
+
+  // An operator command
+  Proof evidence = Proof.NONE;
+  int revision = -1;
+
+  void visitWorker(Bits bits) {
+    visit(bits);
+    generation = bits.number(generation, 3);
+    exit = bits.constant(exit, EXITS, 3);
+    isForgotten = bits.flag(isForgotten);
+  }
+
+  /** Packs only whether the observed revision is current, which reduces the state space. */
+  void visitOperator(Bits bits, int current) {
+    visit(bits);
+    evidence = bits.constant(evidence, EVIDENCE, 2);
+    revision = bits.flag(revision == current) ? current : -1;
+  }
+
+  private void visit(Bits bits) {
+    step = bits.constant(step, STEPS, 3);
+    trusts = bits.optional(trusts, TRANSACTIONS, 4);
+    epoch = bits.number(epoch, 1);
+  }
+
+  /** Resets everything except the epoch. */
+  void becomesIdle() {
+    step = Step.IDLE;
+    trusts = null;
+    generation = 0;
+    exit = Exit.SUCCEEDED;
+    isForgotten = false;
+    evidence = Proof.NONE;
+    revision = -1;
+  }
+}

@@ -1,0 +1,35 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Tables.Permit;
+
+/** How a claim ended (section 5 of the protocol). */
+enum Exit {
+  SUCCEEDED("reports a success", Permit.APPLIED, false),
+  /** No effect; the job may be retried. */
+  RETRY("reports that nothing was sent, and to try again", Permit.NO_EFFECT, false),
+  NO_EFFECT("reports that nothing was sent and nothing will be", Permit.NO_EFFECT, false),
+  /** Never started because no slot was free. */
+  CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
+  /** Never started because an earlier attempt is still running in the same worker. */
+  POSTPONED("releases a job that it is still running", Permit.NO_EFFECT, true),
+  /** The worker cannot read the payload or build the executor. */
+  UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),
+  UNKNOWN("reports an ambiguous outcome", Permit.UNRESOLVED, false),
+  /** The lease expired without an outcome. */
+  LOST("records no outcome", Permit.UNRESOLVED, false);
+
+  /** The description used in counterexamples. */
+  final String text;
+
+  /** The resulting permit state. */
+  final Permit permit;
+
+  /** Whether the executor was never started: the attempt does not count. */
+  final boolean isRelease;
+
+  Exit(String text, Permit permit, boolean isRelease) {
+    this.text = text;
+    this.permit = permit;
+    this.isRelease = isRelease;
+  }
+}

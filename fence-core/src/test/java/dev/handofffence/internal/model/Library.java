@@ -1,0 +1,263 @@
+package dev.handofffence.internal.model;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.about;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.OperationResult.Failure;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.ClaimedWork;
+import dev.handofffence.internal.dispatch.Leases;
+import dev.handofffence.internal.dispatch.LostLease;
+import dev.handofffence.internal.dispatch.LostLeases;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Outcomes;
+import dev.handofffence.internal.dispatch.Partition;
+import dev.handofffence.internal.dispatch.PartitionCursor;
+import dev.handofffence.internal.handoff.Invocation;
+import dev.handofffence.internal.handoff.Invocations;
+import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Does each {@link Action} with the statements of the library, on a real server. */
+final class Library implements AutoCloseable {
+
+  /** A Work, alone in its scope. */
+  record Subject(String scope, UUID id) {
+
+    long scopeKey() {
+      return ScopeKey.of(scope);
+    }
+  }
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private static final Instant FAR_AWAY = Instant.parse("2200-01-01T00:00:00Z");
+
+  /** Long enough that only an explicit action expires a lease or deadline. */
+  private static final Duration LONG = Duration.ofHours(1);
+
+  private final UUID owner = UUID.randomUUID();
+  private final Store store = new Store();
+  private final WorkContract<String, String> definition;
+  private final Connection runtime;
+  private final SingleConnectionDataSource operators;
+  private final Leases leases;
+  private final LostLeases lostLeases;
+  private final WorkOperator operator;
+  private int scopes;
+  private int reports;
+
+  Library(Contract contract) throws SQLException {
+    store.rotateEpoch(); // creates an older epoch
+    StoreIdentity identity = store.identity();
+    definition =
+        Store.definition(
+                ProviderSafety.valueOf(contract.safety().name()),
+                RetryPolicy.maxAttempts(contract.attempts()))
+            .timeout(LONG.multipliedBy(2))
+            .leaseDuration(LONG);
+    runtime = store.database.runtime().getConnection();
+    operators = new SingleConnectionDataSource(store.database.operator().getConnection(), true);
+    leases = new Leases(identity, owner);
+    lostLeases = new LostLeases(identity);
+    operator = WorkOperator.of(operators);
+  }
+
+  Subject accept() {
+    String scope = newScope();
+    return new Subject(
+        scope, store.enqueue(scope, definition, request -> request.deadline(FAR_AWAY)));
+  }
+
+  private String newScope() {
+    return "history-" + scopes++;
+  }
+
+  /** Returns a job with the same rows in another scope. */
+  Subject copy(Subject original) {
+    Subject copy = new Subject(newScope(), UUID.randomUUID());
+    String sql = "";
+    for (String table : List.of("scope", "work", "dispatch", "permit")) {
+      sql +=
+          """
+          INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
+              '{"scope_id": "%2$s", "scope_key": %3$d, "work_id": "%4$s"}') AS copy WHERE o.scope_key = %5$d;
+          """
+              .formatted(table, copy.scope, copy.scopeKey(), copy.id, original.scopeKey());
+    }
+    store.database.unchecked(sql);
+    return copy;
+  }
+
+  /** Returns the job's rows in the format of {@link Tables#toString}. */
+  String read(Subject work) {
+    return store.database.queryValue(
+        """
+        SELECT concat_ws(' ',
+            CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
+                    'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'declined', d.decode_failure_count,
+                    'old', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
+                    'doubt', d.ambiguous::text)
+                 WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
+                 ELSE 'succeeded' END,
+            (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)
+             FROM durable.permit p WHERE p.scope_key = w.scope_key))
+        FROM durable.store s, durable.work w
+                 LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
+        WHERE w.scope_key = %d
+        """
+            .formatted(work.scopeKey()));
+  }
+
+  /**
+   * Performs the action and returns its result.
+   *
+   * @param t the model's state before the action
+   */
+  String perform(Action act, Subject work, Tables t) throws Exception {
+    if (act.exit != null) {
+      return end(report(work, t.generation, act.exit));
+    }
+    switch (act) {
+      case CLAIM -> {
+        return claim(work);
+      }
+      case HAND_OFF -> {
+        return handOff(claim(work, t.lastPermit()));
+      }
+      case REPORT_LATE -> {
+        return text(leases.finishOne(runtime, report(work, t.lastPermit(), Exit.RETRY), TIMEOUT));
+      }
+      case SETTLE_OVERDUE -> {
+        LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
+        return text(lostLeases.settle(runtime, List.of(lease)).get(0));
+      }
+      case RELEASE_SCOPE -> {
+        CommandResult released = operator.releaseAfterRotation(ofScope(work), TICKET);
+        return answer(released, Long.toString(released.changed()));
+      }
+      case DISABLE_SCOPE -> {
+        return Long.toString(operator.disableScope(work.scope, TICKET));
+      }
+      case ROTATE_EPOCH -> {
+        store.change("dispatch", work.id, "epoch_no = epoch_no - 1");
+        store.change("work", work.id, "finished_at = '2000-01-01'");
+      }
+      case DEADLINE_PASSES -> store.passDeadline(work.id);
+      case LEASE_ENDS -> {}
+      default -> {
+        return answer(decide(act, work, t), read(work).split(" ", 2)[0]);
+      }
+    }
+    if (t.dispatch == Dispatch.LEASED && act != Action.ROTATE_EPOCH) {
+      store.expireLease(work.id);
+    }
+    return "";
+  }
+
+  private String claim(Subject work) throws SQLException {
+    store.makeDue(work.id);
+    long contract =
+        Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
+    Partition lane = new Partition(contract, work.scopeKey(), (short) 4);
+    List<ClaimedWork> claimed =
+        leases.claim(runtime, List.of(new PartitionCursor(lane, PartitionCursor.FIRST)), 5, 5);
+    if (claimed.isEmpty()) {
+      return Action.NOTHING;
+    }
+    Claim claim = claimed.get(0).claim();
+    return "claim %d, attempt %d".formatted(claim.leaseGeneration(), claim.attempt());
+  }
+
+  private Claim claim(Subject work, int generation) {
+    return new Claim(work.scope, work.scopeKey(), work.id, generation, 1, owner);
+  }
+
+  /** Calls the fence and rolls back. */
+  private String handOff(Claim claim) throws Exception {
+    Invocation invocation = Invocations.prepare(claim, store.identity(), store.database);
+    runtime.setAutoCommit(false);
+    try {
+      var result =
+          invocation.run(
+              () ->
+                  invocation
+                      .fence()
+                      .execute(runtime, (connection, token) -> true, CancellationToken.none()));
+      return result instanceof Failure<?> refused
+          ? refused.problem().name().toLowerCase(Locale.ROOT)
+          : Action.PREPARED;
+    } finally {
+      runtime.rollback();
+      runtime.setAutoCommit(true);
+    }
+  }
+
+  private AttemptOutcome report(Subject work, int generation, Exit exit) {
+    Claim claim = claim(work, generation);
+    return exit == Exit.SUCCEEDED
+        ? Outcomes.succeeded(claim, new byte[] {1})
+        : Outcomes.of(
+            claim,
+            dev.handofffence.internal.dispatch.Exit.valueOf(exit.name()),
+            "report-" + reports++);
+  }
+
+  /** Records the outcome, individually if the batch skips it. */
+  private String end(AttemptOutcome report) throws SQLException {
+    NextState next = leases.finish(runtime, List.of(report)).get(0);
+    return text(next == null ? leases.finishOne(runtime, report, TIMEOUT) : next);
+  }
+
+  private CommandResult decide(Action act, Subject work, Tables t) {
+    WorkFilter only = about(work.scope, work.id);
+    WorkFilter onRevision = only.withRevision(t.revision);
+    return switch (act) {
+      case CANCEL -> operator.cancel(only, TICKET);
+      case RUN_AGAIN -> operator.retry(onRevision, TICKET);
+      case RELEASE -> operator.releaseAfterRestore(onRevision, TICKET);
+      case PROVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
+      case PROVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
+      default -> throw new IllegalArgumentException(act.name());
+    };
+  }
+
+  private static WorkFilter ofScope(Subject work) {
+    return WorkFilter.all().withScope(work.scope);
+  }
+
+  private static String answer(CommandResult decided, String done) {
+    return decided.refused().isEmpty() ? done : Action.REFUSED;
+  }
+
+  private static String text(@Nullable NextState next) {
+    return next == null ? Action.NOTHING : next.name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public void close() throws SQLException {
+    runtime.close();
+    operators.destroy();
+    store.close();
+  }
+}

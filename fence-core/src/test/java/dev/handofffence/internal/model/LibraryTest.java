@@ -1,0 +1,102 @@
+package dev.handofffence.internal.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.model.Contract.Safety;
+import dev.handofffence.internal.model.Library.Subject;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Checks that the library and the model produce the same rows and results after each step. Set
+ * {@code -Dmodel.steps=5} for longer histories and {@code -Dmodel.seed=N} to reproduce one.
+ */
+class LibraryTest {
+
+  private static final int STEPS = Integer.getInteger("model.steps", 3);
+  private static final int LONG = Integer.getInteger("model.long", 100);
+  private static final long SEED = Long.getLong("model.seed", System.nanoTime());
+
+  /** A modeled job and a real job with the same history. */
+  private record Pair(Tables tables, Subject work, List<Action> history) {}
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
+  void everyShortHistory_endsAsInTheModel(Safety safety) throws Exception {
+    Contract contract = new Contract(safety, 2);
+    Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
+    Set<String> reached = new HashSet<>();
+    Queue<Pair> pairs = new ArrayDeque<>();
+    try (Library library = new Library(contract)) {
+      pairs.add(accept(library, transitions));
+      while (!pairs.isEmpty()) {
+        Pair from = pairs.remove();
+        for (Action act : possible(from.tables)) {
+          Pair to = new Pair(from.tables.copy(), library.copy(from.work), with(from.history, act));
+          perform(act, to, library, transitions);
+          if (to.history.size() < STEPS && reached.add(to.tables.situation())) {
+            pairs.add(to);
+          }
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aLongHistory_endsAsInTheModel(Safety safety) throws Exception {
+    Random random = new Random(SEED);
+    Contract contract = new Contract(safety, 3);
+    Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
+    try (Library library = new Library(contract)) {
+      Pair pair = accept(library, transitions);
+      for (int i = 0; i < LONG; i++) {
+        List<Action> acts = possible(pair.tables);
+        Action act = acts.get(random.nextInt(acts.size()));
+        pair = new Pair(pair.tables, pair.work, with(pair.history, act));
+        try {
+          perform(act, pair, library, transitions);
+        } catch (AssertionError e) {
+          throw new AssertionError("-Dmodel.seed=" + SEED, e);
+        }
+        if (pair.tables.hasSucceeded() || pair.tables.scopeDisabled) {
+          pair = accept(library, transitions);
+        }
+      }
+    }
+  }
+
+  private static Pair accept(Library library, Transitions transitions) {
+    Tables tables = new Tables(200);
+    transitions.accept(tables);
+    return new Pair(tables, library.accept(), List.of());
+  }
+
+  private static List<Action> possible(Tables tables) {
+    return EnumSet.allOf(Action.class).stream().filter(act -> act.isPossible(tables)).toList();
+  }
+
+  private static List<Action> with(List<Action> history, Action act) {
+    List<Action> longer = new ArrayList<>(history);
+    longer.add(act);
+    return longer;
+  }
+
+  private static void perform(Action act, Pair pair, Library library, Transitions transitions)
+      throws Exception {
+    String before = pair.tables.toString();
+    String answer = library.perform(act, pair.work, pair.tables.copy());
+    String expected = act.on(pair.tables, transitions);
+    assertThat(answer + ": " + library.read(pair.work))
+        .as("after %s, from %s", pair.history, before)
+        .isEqualTo(expected + ": " + pair.tables);
+  }
+}

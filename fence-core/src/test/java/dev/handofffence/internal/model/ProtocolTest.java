@@ -1,0 +1,68 @@
+package dev.handofffence.internal.model;
+
+import static dev.handofffence.internal.model.Contract.Safety.IDEMPOTENT;
+import static dev.handofffence.internal.model.Contract.Safety.MANUAL_RESOLUTION;
+import static dev.handofffence.internal.model.Contract.Safety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
+import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
+import static dev.handofffence.internal.model.Setup.Part.DISABLING;
+import static dev.handofffence.internal.model.Setup.Part.FENCE;
+import static dev.handofffence.internal.model.Setup.Part.RESTORE;
+import static dev.handofffence.internal.model.Setup.Part.ROTATION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.model.Search.Result;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A bounded model check that takes seconds. {@link WholeProtocolTest} runs the full one. */
+class ProtocolTest {
+
+  static List<Setup> small() {
+    return List.of(
+        Setup.of(IDEMPOTENT, 2, 1, FENCE),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE),
+        Setup.of(IDEMPOTENT, 2, 1),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1),
+        Setup.of(IDEMPOTENT, 2, 0, FENCE, DEADLINE),
+        Setup.of(IDEMPOTENT, 2, 0, FENCE, COMMANDS),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, COMMANDS),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, COMMANDS),
+        Setup.of(MANUAL_RESOLUTION, 2, 0, FENCE, COMMANDS, DISABLING),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, RESTORE),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, DISABLING, ROTATION),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, DISABLING, ROTATION));
+  }
+
+  @ParameterizedTest
+  @MethodSource("small")
+  void everyInvariant_holds(Setup setup) {
+    Result result = new Search(setup, EnumSet.allOf(Rule.class)).run(Integer.MAX_VALUE);
+
+    assertThat(result.broken()).as(result::toString).isNull();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rule.class)
+  void everyRule_isNeeded(Rule rule) {
+    assertThat(without(rule).broken()).as(rule.text).isNotNull();
+  }
+
+  /** Returns a counterexample for the protocol without the given rule. */
+  static Result without(Rule rule) {
+    Set<Rule> others = EnumSet.complementOf(EnumSet.of(rule));
+    for (int limit : new int[] {3_000, 30_000}) {
+      for (Setup setup : small()) {
+        Result result = new Search(setup, others).run(limit);
+        if (result.broken() != null) {
+          return result;
+        }
+      }
+    }
+    return new Result(0, null, List.of());
+  }
+}

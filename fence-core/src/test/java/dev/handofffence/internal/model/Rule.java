@@ -1,0 +1,68 @@
+package dev.handofffence.internal.model;
+
+/** The rules that the library follows. Disabling one in a search shows why it is needed. */
+enum Rule {
+  // Section 3: time, locks and commits
+  EPOCH_IS_READ_UNDER_ITS_LOCK(
+      "The store is read in a statement after the one that locks the epoch."),
+  LOCKS_IN_ONE_ORDER("Recording an outcome locks the job before the dispatch row."),
+  ENDS_LOCK_FOR_UPDATE(
+      "Everything that ends a claim or cancels a job locks the dispatch row FOR UPDATE."),
+  ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while it holds its lock."),
+  CLAIM_CHECKS_LOCKED_ROW("Claiming checks the dispatch row that it has locked."),
+  OUTCOME_CHECKS_LOCKED_ROW("Recording an outcome checks the dispatch row that it has locked."),
+  SETTLING_CHECKS_LOCKED_ROW("Settling a lost lease checks the dispatch row that it has locked."),
+  CANCEL_CHECKS_LOCKED_ROW("A cancellation checks the dispatch row that it has locked."),
+  DECISION_CHECKS_LOCKED_ROW("A command checks scope and dispatch row while it holds their locks."),
+  ENQUEUE_IS_FLUSHED("Enqueueing is flushed before it is acknowledged."),
+  CLAIM_IS_FLUSHED("Claim and permit are flushed before they are acknowledged."),
+  HANDOFF_IS_FLUSHED("A handoff is flushed before it is acknowledged."),
+  OUTCOME_IS_FLUSHED("An outcome is flushed before it is acknowledged."),
+  CANCEL_IS_FLUSHED("A cancellation is flushed before it is acknowledged."),
+  DISABLING_IS_FLUSHED("The disabling of a scope is flushed before it is acknowledged."),
+  ROTATION_IS_FLUSHED("The rotation of the epoch is flushed before it is acknowledged."),
+  DECISION_IS_FLUSHED("A command is flushed before it is acknowledged."),
+
+  // Section 4: job lifecycle
+  PERMIT_IS_CONFIRMED("An executor runs only after the commit of its permit was confirmed."),
+  CLAIM_BEFORE_DEADLINE("A job past its deadline is not claimed."),
+  SUCCESS_BEFORE_DEADLINE("A success needs a deadline that has not passed."),
+  OUTCOME_NAMES_ITS_CLAIM("An outcome or release must match the exact claim."),
+  RELEASE_IS_FINAL("A released job is not started, even if the release fails to commit."),
+  RELEASE_IS_FREE("Releasing a claim costs no attempt."),
+  LOST_CLAIM_IS_FREE(
+      "A claim that ends without an outcome costs no attempt: it may not have begun."),
+  OVERDUE_IS_SETTLED("Any worker recovers expired leases."),
+  LATE_OUTCOME_KEEPS_AMBIGUITY(
+      "A late \"nothing was sent\" settles its own permit; the job stays ambiguous."),
+  DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
+
+  // Section 5: attempt outcomes
+  UNKNOWN_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
+  AMBIGUITY_PERSISTS(
+      "A later attempt without an effect does not clear the ambiguity of an earlier one."),
+
+  // Section 6: the fence
+  HANDOFF_HOLDS_EPOCH("A handoff holds the lock of the epoch until its commit."),
+  HANDOFF_HOLDS_DISPATCH_ROW("A handoff holds the dispatch row FOR KEY SHARE until its commit."),
+  HANDOFF_CHECKS_CLAIM("A handoff checks the exact claim on the locked row."),
+  HANDOFF_CHECKS_CANCELLATION("A handoff checks the requested cancellation on the locked row."),
+  HANDOFF_CHECKS_TIME("A handoff checks lease and deadline before the callback and after it."),
+  COMMIT_IS_PROVEN("A commit counts only while the permit names its transaction as last locker."),
+
+  // Section 7: operator commands and reconciliation
+  DECISION_NAMES_REVISION("A command names the epoch and the revision that it expects."),
+  NOT_APPLIED_IS_FINAL("\"Not applied\" also means that no earlier attempt can still send."),
+  RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
+  RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
+  RESTORED_IS_AMBIGUOUS("Jobs in a restored store are ambiguous."),
+
+  // The view work_state
+  STATE_IN_ONE_STATEMENT("The state of a job is read by one statement.");
+
+  final String text;
+
+  Rule(String text) {
+    this.text = text;
+  }
+}

@@ -1,0 +1,250 @@
+package dev.handofffence.internal.model;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A breadth-first search of all reachable states. It finds a shortest counterexample. */
+final class Search implements Steps.Sink {
+
+  /**
+   * The result of a search.
+   *
+   * @param states the number of visited states
+   * @param broken the violated invariant, or null
+   * @param history the counterexample
+   */
+  record Result(int states, @Nullable Invariant broken, List<String> history) {
+
+    @Override
+    public String toString() {
+      String verdict = broken == null ? "every promise holds" : broken.broken;
+      return "%,d states: %s%n  %s".formatted(states, verdict, String.join("\n  ", history));
+    }
+  }
+
+  /** One step of a counterexample. */
+  private record TraceStep(int actor, String move, boolean exchangesWorkers) {
+
+    String by(boolean workersAreExchanged) {
+      boolean isWorker = actor >= 0 && actor < State.WORKERS;
+      return actor == Steps.WORLD
+          ? move
+          : NAMES[isWorker && workersAreExchanged ? 1 - actor : actor] + " " + move;
+    }
+  }
+
+  private static final String[] NAMES = {"worker A", "worker B", "the application", "the operator"};
+  private static final int CHUNK = 1 << 16;
+
+  private final Protocol protocol;
+  private final State from;
+  private final State to;
+  private final long[] packed = new long[State.WORDS];
+
+  // State i is packed in a chunk; the hash table has i + 1
+  private final List<long[]> chunks = new ArrayList<>();
+  private int count;
+  private int[] table = new int[1 << 16];
+
+  // The moves of state i begin at firstMove[i]; each is the state that it leads to
+  private int[] firstMove = new int[1 << 12];
+  private int[] moves = new int[1 << 14];
+  private int moveCount;
+
+  private int current;
+  private @Nullable Invariant broken;
+
+  /** The step that violates the invariant, or null if the last state does. */
+  private @Nullable TraceStep breaking;
+
+  /** The next state to reach while a counterexample is reconstructed. */
+  private long @Nullable [] wanted;
+
+  private @Nullable TraceStep found;
+
+  Search(Setup setup, Set<Rule> rules) {
+    protocol = new Protocol(setup, rules, this);
+    from = new State(setup);
+    to = new State(setup);
+  }
+
+  /** Searches until an invariant is violated, all states are visited or the limit is reached. */
+  Result run(int limit) {
+    from.pack(packed);
+    add();
+    for (current = 0; current < count && broken == null; current++) {
+      if (count > limit) {
+        return new Result(count, null, List.of());
+      }
+      if (current + 2 > firstMove.length) {
+        firstMove = Arrays.copyOf(firstMove, firstMove.length * 2);
+      }
+      firstMove[current] = moveCount;
+      read(current, from);
+      protocol.from(from);
+      if (broken == null && protocol.canDeadlock()) {
+        broken = Invariant.NO_DEADLOCK;
+      }
+    }
+    firstMove[current] = moveCount;
+    int last = current - 1;
+    if (broken == null) {
+      last = withoutEnd();
+      broken = last < 0 ? null : Invariant.END_STAYS_POSSIBLE;
+    }
+    return new Result(count, broken, broken == null ? List.of() : history(last));
+  }
+
+  @Override
+  public void onStep(int actor, String what, String how, Steps.Change change) {
+    if (broken != null && wanted == null) {
+      return;
+    }
+    read(current, to);
+    change.on(to, to.actors[Math.max(actor, 0)]);
+    boolean exchangesWorkers = to.pack(packed);
+    if (wanted != null) {
+      if (Arrays.equals(packed, wanted)) {
+        found = new TraceStep(actor, what + how, exchangesWorkers);
+      }
+      return;
+    }
+    broken = to.broken == null ? Invariant.brokenIn(to) : to.broken;
+    if (broken != null) {
+      breaking = new TraceStep(actor, what + how, false);
+      return;
+    }
+    if (moveCount == moves.length) {
+      moves = Arrays.copyOf(moves, moves.length * 2);
+    }
+    moves[moveCount++] = add();
+  }
+
+  /** Returns the nearest state from which the job cannot finish, or -1. */
+  private int withoutEnd() {
+    boolean[] ends = new boolean[count];
+    for (int i = 0; i < count; i++) {
+      read(i, from);
+      ends[i] = Protocol.isAtEnd(from.now);
+    }
+    boolean changes = true;
+    while (changes) {
+      changes = false;
+      for (int i = count - 1; i >= 0; i--) {
+        for (int m = firstMove[i]; !ends[i] && m < firstMove[i + 1]; m++) {
+          ends[i] = ends[moves[m]];
+          changes |= ends[i];
+        }
+      }
+    }
+    for (int i = 0; i < count; i++) {
+      if (!ends[i]) {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  /** Describes the steps to a state, followed by the violating step. */
+  private List<String> history(int last) {
+    List<String> history = new ArrayList<>();
+    boolean workersAreExchanged = false;
+    for (int next : wayTo(last)) {
+      wanted = words(next);
+      read(current, from);
+      protocol.from(from);
+      if (found != null) {
+        history.add(found.by(workersAreExchanged));
+        workersAreExchanged ^= found.exchangesWorkers;
+      }
+      current = next;
+    }
+    if (breaking != null) {
+      history.add(breaking.by(workersAreExchanged));
+    }
+    return history;
+  }
+
+  /** Returns the path to a state, excluding the initial state, and resets to the initial state. */
+  private Deque<Integer> wayTo(int last) {
+    int[] before = new int[count];
+    for (int i = current - 1; i >= 0; i--) {
+      for (int m = firstMove[i]; m < firstMove[i + 1]; m++) {
+        before[moves[m]] = i;
+      }
+    }
+    Deque<Integer> way = new ArrayDeque<>();
+    for (int i = last; i > 0; i = before[i]) {
+      way.addFirst(i);
+    }
+    current = 0;
+    return way;
+  }
+
+  private void read(int index, State into) {
+    into.unpack(chunks.get(index / CHUNK), index % CHUNK * State.WORDS);
+  }
+
+  private long[] words(int index) {
+    int at = index % CHUNK * State.WORDS;
+    return Arrays.copyOfRange(chunks.get(index / CHUNK), at, at + State.WORDS);
+  }
+
+  /** Adds the packed state if it is new, and returns its index. */
+  private int add() {
+    int slot = hash(packed, 0) & (table.length - 1);
+    while (table[slot] != 0) {
+      int index = table[slot] - 1;
+      if (isAt(index)) {
+        return index;
+      }
+      slot = (slot + 1) & (table.length - 1);
+    }
+    if (count % CHUNK == 0) {
+      chunks.add(new long[CHUNK * State.WORDS]);
+    }
+    System.arraycopy(
+        packed, 0, chunks.get(count / CHUNK), count % CHUNK * State.WORDS, State.WORDS);
+    table[slot] = ++count;
+    if (count > table.length / 2) {
+      growTable();
+    }
+    return count - 1;
+  }
+
+  private boolean isAt(int index) {
+    long[] chunk = chunks.get(index / CHUNK);
+    int at = index % CHUNK * State.WORDS;
+    for (int i = 0; i < State.WORDS; i++) {
+      if (chunk[at + i] != packed[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void growTable() {
+    table = new int[table.length * 2];
+    for (int i = 0; i < count; i++) {
+      int slot = hash(chunks.get(i / CHUNK), i % CHUNK * State.WORDS) & (table.length - 1);
+      while (table[slot] != 0) {
+        slot = (slot + 1) & (table.length - 1);
+      }
+      table[slot] = i + 1;
+    }
+  }
+
+  private static int hash(long[] words, int at) {
+    long hash = 0;
+    for (int i = at; i < at + State.WORDS; i++) {
+      hash = (hash ^ words[i]) * 0x9E3779B97F4A7C15L;
+      hash ^= hash >>> 32;
+    }
+    return (int) hash;
+  }
+}

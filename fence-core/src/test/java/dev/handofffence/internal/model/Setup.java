@@ -1,0 +1,44 @@
+package dev.handofffence.internal.model;
+
+import java.util.EnumSet;
+import java.util.Set;
+
+/**
+ * The bounds of a search.
+ *
+ * @param claims the maximum number of claims
+ * @param faults the maximum number of lost responses, worker crashes and server crashes
+ */
+record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
+
+  /** Optional features of the model. */
+  enum Part {
+    /** The executor calls the fence before it sends. */
+    FENCE,
+    /** The job has a deadline, which may pass. */
+    DEADLINE,
+    /** The job can be canceled and retried by an operator. */
+    COMMANDS,
+    /** The scope may be disabled. */
+    DISABLING,
+    /** The epoch can be rotated and the job released. */
+    ROTATION,
+    /** The store may be restored from a backup. */
+    RESTORE
+  }
+
+  static Setup of(Contract.Safety safety, int claims, int faults, Part... parts) {
+    Set<Part> set = EnumSet.noneOf(Part.class);
+    set.addAll(Set.of(parts));
+    return new Setup(new Contract(safety, 2), claims, faults, set);
+  }
+
+  boolean has(Part part) {
+    return parts.contains(part);
+  }
+
+  @Override
+  public String toString() {
+    return "%s, %d claims, %d faults, %s".formatted(contract.safety(), claims, faults, parts);
+  }
+}

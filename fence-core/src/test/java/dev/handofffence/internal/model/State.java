@@ -1,0 +1,126 @@
+package dev.handofffence.internal.model;
+
+import org.jspecify.annotations.Nullable;
+
+/** The global state: visible rows, flushed rows, actors and external effects. */
+final class State {
+
+  static final int WORDS = 4;
+
+  static final int ACTORS = 4;
+  static final int WORKERS = 2;
+  static final int APPLICATION = 2;
+  static final int OPERATOR = 3;
+
+  final Tables now;
+
+  /** The packed tables that survive a server crash. */
+  long flushed;
+
+  final Actor[] actors = {new Actor(), new Actor(), new Actor(), new Actor()};
+
+  /** The number of effects, capped at two. */
+  int effects;
+
+  // Results acknowledged to callers
+  boolean ackedEnqueue;
+  boolean ackedOutcome;
+  boolean ackedCancel;
+  boolean ackedDisable;
+  boolean ackedRotation;
+
+  /** The lease generations that workers were given, one bit for each. */
+  int ackedGenerations;
+
+  /** Whether any executor has run. */
+  boolean hasBegun;
+
+  /** Whether an operator retried the job after it failed or was canceled. */
+  boolean wasRunAgain;
+
+  boolean isRestored;
+  int faultsLeft;
+
+  /** The invariant that the last step violated. Not part of the packed state. */
+  @Nullable Invariant broken;
+
+  private final Bits bits = new Bits();
+
+  State(Setup setup) {
+    now = new Tables(setup.claims());
+    faultsLeft = setup.faults();
+    flush();
+  }
+
+  long packTables() {
+    now.visit(bits.pack());
+    return bits.packed();
+  }
+
+  void unpackTables(long packed) {
+    now.visit(bits.unpack(packed));
+  }
+
+  void flush() {
+    flushed = packTables();
+  }
+
+  /**
+   * Packs the state in canonical form, treating the two workers as interchangeable.
+   *
+   * @return whether the workers were swapped
+   */
+  boolean pack(long[] words) {
+    words[0] = packTables();
+    words[1] = flushed;
+    long first = packWorker(0);
+    long second = packWorker(1);
+    boolean exchangesWorkers = first > second;
+    words[2] = exchangesWorkers ? second << 32 | first : first << 32 | second;
+    visitOthers(bits.pack());
+    words[3] = bits.packed();
+    return exchangesWorkers;
+  }
+
+  private long packWorker(int worker) {
+    actors[worker].visitWorker(bits.pack());
+    return bits.packed();
+  }
+
+  void unpack(long[] from, int offset) {
+    now.revision = 0;
+    now.lost = 0;
+    now.declined = 0;
+    unpackTables(from[offset]);
+    flushed = from[offset + 1];
+    actors[0].visitWorker(bits.unpack(from[offset + 2] >>> 32));
+    actors[1].visitWorker(bits.unpack(from[offset + 2]));
+    visitOthers(bits.unpack(from[offset + 3]));
+    broken = null;
+  }
+
+  private void visitOthers(Bits visited) {
+    actors[APPLICATION].visitOperator(visited, now.revision);
+    actors[OPERATOR].visitOperator(visited, now.revision);
+    now.leaseEnded = visited.flag(now.leaseEnded);
+    now.deadlinePassed = visited.flag(now.deadlinePassed);
+    effects = visited.number(effects, 2);
+    ackedEnqueue = visited.flag(ackedEnqueue);
+    ackedOutcome = visited.flag(ackedOutcome);
+    ackedCancel = visited.flag(ackedCancel);
+    ackedDisable = visited.flag(ackedDisable);
+    ackedRotation = visited.flag(ackedRotation);
+    ackedGenerations = visited.number(ackedGenerations, now.permits.length);
+    hasBegun = visited.flag(hasBegun);
+    wasRunAgain = visited.flag(wasRunAgain);
+    isRestored = visited.flag(isRestored);
+    faultsLeft = visited.number(faultsLeft, 2);
+  }
+
+  /** Records a violation unless the condition holds. */
+  void expect(boolean holds, Invariant invariant) {
+    if (!holds && broken == null) {
+      broken = invariant;
+    }
+  }
+}

@@ -1,0 +1,139 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Tables.Dispatch;
+import java.util.Set;
+
+/**
+ * The steps available to a group of actors. A transaction that locks before it reads is one atomic
+ * step.
+ */
+abstract class Steps {
+
+  /** The pseudo-actor for environment events. */
+  static final int WORLD = -1;
+
+  /** The effect of a step on the state and its actor. */
+  interface Change {
+    void on(State next, Actor self);
+  }
+
+  /** Receives each step that is possible in a state. */
+  interface Sink {
+
+    void onStep(int actor, String what, String how, Change change);
+  }
+
+  final Setup setup;
+  final Transitions transitions;
+
+  /** The state being expanded. */
+  State s;
+
+  private final Set<Rule> rules;
+  private final Locking locking;
+  private final Sink sink;
+
+  Steps(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
+    this.setup = setup;
+    this.rules = rules;
+    this.locking = locking;
+    this.sink = sink;
+    transitions = new Transitions(setup.contract(), rules);
+    s = new State(setup);
+  }
+
+  final void from(State state) {
+    s = state;
+    tell();
+  }
+
+  abstract void tell();
+
+  final boolean has(Rule rule) {
+    return rules.contains(rule);
+  }
+
+  final void move(int actor, String what, Change change) {
+    sink.onStep(actor, what, "", change);
+  }
+
+  /** Adds a step that counts toward the fault bound. */
+  final void fault(int actor, String what, String how, Change change) {
+    if (s.faultsLeft > 0) {
+      sink.onStep(
+          actor,
+          what,
+          how,
+          (n, self) -> {
+            n.faultsLeft--;
+            change.on(n, self);
+          });
+    }
+  }
+
+  /** Adds a transaction after which the actor is idle, whether or not it commits. */
+  final void transact(int actor, Transaction t, String what, boolean isAllowed, Change writes) {
+    Change after = (n, self) -> self.becomesIdle();
+    transact(actor, t, what, isAllowed, writes, after, after);
+  }
+
+  /**
+   * Adds a transaction. If its locking rule is disabled, the read and the write are separate steps.
+   *
+   * @param isAllowed the precondition
+   * @param acknowledged applied if the commit is acknowledged
+   * @param unacknowledged applied otherwise
+   */
+  final void transact(
+      int actor,
+      Transaction t,
+      String what,
+      boolean isAllowed,
+      Change writes,
+      Change acknowledged,
+      Change unacknowledged) {
+    Transaction trusted = s.actors[actor].trusts;
+    if (trusted == null && isAllowed && t.lockRule != null && !has(t.lockRule)) {
+      move(actor, "reads without locking", (n, self) -> self.trusts = t);
+    } else if (trusted == t && t != Transaction.ENQUEUE && s.now.dispatch == Dispatch.ABSENT) {
+      move(actor, "finds no row any more", (n, self) -> self.becomesIdle());
+    } else if (trusted == t || (trusted == null && isAllowed)) {
+      if (locking.begin(actor, t, s)) {
+        commit(actor, t, what, writes, acknowledged, unacknowledged);
+      }
+    }
+  }
+
+  /** Returns whether a transaction that stays open can acquire its locks. */
+  final boolean locks(int actor, Transaction t) {
+    return locking.begin(actor, t, s);
+  }
+
+  final void commit(
+      int actor,
+      Transaction t,
+      String what,
+      Change writes,
+      Change acknowledged,
+      Change unacknowledged) {
+    boolean isFlushed = t.flushes != null && has(t.flushes);
+    Change committed =
+        (n, self) -> {
+          writes.on(n, self);
+          self.trusts = null;
+          if (isFlushed) {
+            n.flush();
+          }
+        };
+    move(actor, what, then(committed, acknowledged));
+    fault(actor, what, ", but the commit is not acknowledged", then(committed, unacknowledged));
+    fault(actor, what, ", but the commit is lost", unacknowledged);
+  }
+
+  private static Change then(Change first, Change second) {
+    return (n, self) -> {
+      first.on(n, self);
+      second.on(n, self);
+    };
+  }
+}

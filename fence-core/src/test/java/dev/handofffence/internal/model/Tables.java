@@ -1,0 +1,211 @@
+package dev.handofffence.internal.model;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.StringJoiner;
+
+/** The rows of the modeled job, its scope and the store. */
+final class Tables {
+
+  /** The row of {@code work}. A success is not written there: the dispatch row is gone. */
+  enum Work {
+    ABSENT,
+    ENQUEUED,
+    FAILED,
+    CANCELED
+  }
+
+  /** The row of {@code dispatch}. */
+  enum Dispatch {
+    ABSENT,
+    READY,
+    LEASED,
+    SUSPENDED
+  }
+
+  /** Why the job is suspended. */
+  enum Reason {
+    NONE,
+    AMBIGUOUS_OUTCOME,
+    RECONCILIATION_REQUIRED,
+    MANUAL_RESOLUTION,
+    CONTRACT_UNAVAILABLE,
+    SCOPE_DISABLED
+  }
+
+  /** A row of {@code permit}. */
+  enum Permit {
+    ABSENT,
+    ADMITTED,
+    NO_EFFECT,
+    APPLIED,
+    UNRESOLVED
+  }
+
+  private static final Work[] JOBS = Work.values();
+  private static final Dispatch[] DISPATCHES = Dispatch.values();
+  private static final Permit[] PERMITS = Permit.values();
+
+  int epoch;
+  boolean scopeDisabled;
+
+  Work work = Work.ABSENT;
+
+  Dispatch dispatch = Dispatch.ABSENT;
+  Reason reason = Reason.NONE;
+  int dispatchEpoch;
+  int revision;
+  int generation;
+  int attempt;
+
+  /** The highest number of an attempt that any claim had. */
+  int lastAttempt;
+
+  int lost;
+  int declined;
+  boolean cancelRequested;
+  boolean ambiguous;
+
+  /** Expiry depends on time, so it is not stored and survives a crash. */
+  boolean leaseEnded;
+
+  boolean deadlinePassed;
+
+  /** Indexed by lease generation; index 0 is unused. */
+  final Permit[] permits;
+
+  /** The application's ledger: one bit for each generation whose handoff has committed. */
+  int ledger;
+
+  private final int claims;
+
+  /**
+   * Creates empty tables for the given claim bound, with capacity for the generation that a retry
+   * skips and the permit that evidence adds.
+   */
+  Tables(int claims) {
+    this.claims = claims;
+    permits = new Permit[2 * claims + 2];
+    Arrays.fill(permits, Permit.ABSENT);
+  }
+
+  Tables copy() {
+    Tables copy = new Tables(claims);
+    copy.epoch = epoch;
+    copy.scopeDisabled = scopeDisabled;
+    copy.work = work;
+    copy.dispatch = dispatch;
+    copy.reason = reason;
+    copy.dispatchEpoch = dispatchEpoch;
+    copy.revision = revision;
+    copy.generation = generation;
+    copy.attempt = attempt;
+    copy.lastAttempt = lastAttempt;
+    copy.lost = lost;
+    copy.declined = declined;
+    copy.cancelRequested = cancelRequested;
+    copy.ambiguous = ambiguous;
+    copy.leaseEnded = leaseEnded;
+    copy.deadlinePassed = deadlinePassed;
+    System.arraycopy(permits, 0, copy.permits, 0, permits.length);
+    return copy;
+  }
+
+  /**
+   * Packs or unpacks the fields that distinguish states. The others cannot affect a search within
+   * its bounds.
+   */
+  void visit(Bits bits) {
+    epoch = bits.number(epoch, 1);
+    scopeDisabled = bits.flag(scopeDisabled);
+    work = bits.constant(work, JOBS, 2);
+    dispatch = bits.constant(dispatch, DISPATCHES, 2);
+    boolean isUnavailable = bits.flag(reason == Reason.CONTRACT_UNAVAILABLE);
+    reason = isUnavailable ? Reason.CONTRACT_UNAVAILABLE : Reason.NONE;
+    dispatchEpoch = bits.number(dispatchEpoch, 1);
+    generation = bits.number(generation, 3);
+    attempt = bits.number(attempt, 3);
+    lastAttempt = bits.number(lastAttempt, 3);
+    cancelRequested = bits.flag(cancelRequested);
+    ambiguous = bits.flag(ambiguous);
+    for (int g = 1; g < permits.length; g++) {
+      permits[g] = bits.constant(permits[g], PERMITS, 3);
+    }
+    ledger = bits.number(ledger, permits.length);
+  }
+
+  boolean hasSucceeded() {
+    return work == Work.ENQUEUED && dispatch == Dispatch.ABSENT;
+  }
+
+  boolean hasEnded() {
+    return work != Work.ABSENT && dispatch == Dispatch.ABSENT;
+  }
+
+  boolean isOfOlderEpoch() {
+    return dispatchEpoch != epoch;
+  }
+
+  /** Whether the dispatch row names the claim of a worker. */
+  boolean isLeasedTo(Actor worker) {
+    return dispatch == Dispatch.LEASED && epoch == worker.epoch && generation == worker.generation;
+  }
+
+  /** Whether a handoff of this claim may commit. */
+  boolean allowsEffect(Actor worker) {
+    return isLeasedTo(worker)
+        && !cancelRequested
+        && !scopeDisabled
+        && !leaseEnded
+        && !deadlinePassed;
+  }
+
+  boolean isInLedger(Actor worker) {
+    return (ledger >> worker.generation & 1) == 1;
+  }
+
+  /** Returns whether the claim bound allows another claim. */
+  boolean hasClaimsLeft() {
+    int used = 0;
+    for (Permit permit : permits) {
+      used += permit == Permit.ABSENT ? 0 : 1;
+    }
+    return used < claims;
+  }
+
+  /** Returns the last lease generation that has a permit. */
+  int lastPermit() {
+    int last = permits.length - 1;
+    while (last > 0 && permits[last] == Permit.ABSENT) {
+      last--;
+    }
+    return last;
+  }
+
+  /** Returns all values that the library stores for the job. */
+  @Override
+  public String toString() {
+    StringJoiner text = new StringJoiner(" ");
+    if (hasEnded()) {
+      text.add(hasSucceeded() ? "succeeded" : "%s revision %d".formatted(work, revision));
+    } else {
+      text.add(dispatch + (reason == Reason.NONE ? "" : " " + reason));
+      text.add("revision %d claim %d".formatted(revision, generation));
+      text.add("attempt %d lost %d declined %d".formatted(attempt, lost, declined));
+      text.add(
+          "old %s canceled %s doubt %s".formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
+    }
+    for (int g = 1; g < permits.length; g++) {
+      if (permits[g] != Permit.ABSENT) {
+        text.add(g + ":" + permits[g]);
+      }
+    }
+    return text.toString().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns a key that is equal for states with the same future behavior. */
+  String situation() {
+    String rows = toString().replaceFirst(" revision \\d+", "");
+    return rows + leaseEnded + deadlinePassed + scopeDisabled;
+  }
+}

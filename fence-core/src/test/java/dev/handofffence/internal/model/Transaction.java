@@ -1,0 +1,63 @@
+package dev.handofffence.internal.model;
+
+import static dev.handofffence.internal.model.Lock.DISPATCH;
+import static dev.handofffence.internal.model.Lock.DISPATCH_KEY_SHARE;
+import static dev.handofffence.internal.model.Lock.EPOCH;
+import static dev.handofffence.internal.model.Lock.EPOCH_SHARED;
+import static dev.handofffence.internal.model.Lock.PERMIT;
+import static dev.handofffence.internal.model.Lock.SCOPE;
+import static dev.handofffence.internal.model.Lock.SCOPE_SHARED;
+import static dev.handofffence.internal.model.Lock.WORK;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The library's transactions and the locks that each acquires, in order. */
+enum Transaction {
+  ENQUEUE(Rule.ENQUEUE_READS_LOCKED_SCOPE, Rule.ENQUEUE_IS_FLUSHED, EPOCH_SHARED, SCOPE_SHARED),
+  CLAIM(Rule.CLAIM_CHECKS_LOCKED_ROW, Rule.CLAIM_IS_FLUSHED, EPOCH_SHARED, DISPATCH, PERMIT),
+  HANDOFF(
+      null, Rule.HANDOFF_IS_FLUSHED, EPOCH_SHARED, SCOPE_SHARED, WORK, DISPATCH_KEY_SHARE, PERMIT),
+  HAND_BACK(null, null, EPOCH_SHARED, WORK, DISPATCH, PERMIT),
+  END(
+      Rule.OUTCOME_CHECKS_LOCKED_ROW,
+      Rule.OUTCOME_IS_FLUSHED,
+      EPOCH_SHARED,
+      WORK,
+      DISPATCH,
+      PERMIT),
+  SETTLE_OVERDUE(
+      Rule.SETTLING_CHECKS_LOCKED_ROW,
+      Rule.OUTCOME_IS_FLUSHED,
+      EPOCH_SHARED,
+      WORK,
+      DISPATCH,
+      PERMIT),
+  CANCEL(Rule.CANCEL_CHECKS_LOCKED_ROW, Rule.CANCEL_IS_FLUSHED, EPOCH_SHARED, WORK, DISPATCH),
+  DISABLE_SCOPE(null, Rule.DISABLING_IS_FLUSHED, EPOCH_SHARED, SCOPE, WORK, DISPATCH, PERMIT),
+  ROTATE_EPOCH(null, Rule.ROTATION_IS_FLUSHED, EPOCH),
+  /** Releases, retries or resolves a job. */
+  DECIDE(
+      Rule.DECISION_CHECKS_LOCKED_ROW,
+      Rule.DECISION_IS_FLUSHED,
+      EPOCH_SHARED,
+      SCOPE_SHARED,
+      WORK,
+      DISPATCH,
+      PERMIT);
+
+  /** The rule that requires reading under the lock, or null if no search disables it. */
+  final @Nullable Rule lockRule;
+
+  /** The rule that requires a flushed commit, or null if there is none. */
+  final @Nullable Rule flushes;
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+  final List<Lock> locks;
+
+  Transaction(@Nullable Rule lockRule, @Nullable Rule flushes, Lock... locks) {
+    this.lockRule = lockRule;
+    this.flushes = flushes;
+    this.locks = List.of(locks);
+  }
+}

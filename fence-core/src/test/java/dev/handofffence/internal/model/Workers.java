@@ -1,0 +1,241 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Actor.Step;
+import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Permit;
+import java.util.Set;
+
+/** What workers and their executors do (sections 4 to 6 of the protocol). */
+final class Workers extends Steps {
+
+  Workers(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
+    super(setup, rules, locking, sink);
+  }
+
+  @Override
+  void tell() {
+    for (int i = 0; i < State.WORKERS; i++) {
+      switch (s.actors[i].step) {
+        case CLAIMED -> {
+          start(i);
+          releaseClaim(i);
+        }
+        case IN_HANDOFF -> decideHandoff(i);
+        case COMMIT_UNKNOWN -> askForCommit(i);
+        case PREPARED -> send(i);
+        case ENDED -> report(i);
+        default -> {
+          claim(i);
+          settleOverdue(i);
+        }
+      }
+    }
+  }
+
+  private void claim(int i) {
+    // Without the rule, the worker may have found its own epoch before the rotation.
+    boolean isOurs = isOurs(i) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
+    transact(
+        i,
+        Transaction.CLAIM,
+        "claims the job",
+        isOurs && transitions.mayClaim(s.now, s.actors[i].epoch) && s.now.hasClaimsLeft(),
+        (n, self) -> {
+          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          n.expect(!n.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
+          n.expect(!n.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
+          transitions.claim(n.now);
+        },
+        (n, self) -> {
+          int given = 1 << n.now.generation;
+          n.expect((n.ackedGenerations & given) == 0, Invariant.GENERATION_IS_USED_ONCE);
+          n.ackedGenerations |= given;
+          claims(self, n.now.generation);
+        },
+        (n, self) -> {
+          if (!has(Rule.PERMIT_IS_CONFIRMED)) {
+            claims(self, n.now.generation + (n.now.dispatch == Dispatch.LEASED ? 0 : 1));
+          }
+        });
+  }
+
+  private static void claims(Actor worker, int generation) {
+    worker.generation = generation;
+    worker.step = Step.CLAIMED;
+  }
+
+  private void settleOverdue(int i) {
+    transact(
+        i,
+        Transaction.SETTLE_OVERDUE,
+        "settles the job, which is overdue",
+        isOurs(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
+        (n, self) -> {
+          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          transitions.settleOverdue(n.now);
+        });
+  }
+
+  private void start(int i) {
+    if (!setup.has(Part.FENCE)) {
+      send(i);
+    } else if (locks(i, Transaction.HANDOFF)) {
+      if (isOurs(i) && mayHandOff(s.actors[i]) && isInTime()) {
+        move(i, "starts, and its handoff locks the rows", runs(Step.IN_HANDOFF));
+      } else {
+        move(i, "starts, and the fence refuses", ends(Exit.RETRY));
+      }
+    }
+  }
+
+  private boolean mayHandOff(Actor worker) {
+    return (s.now.isLeasedTo(worker) || !has(Rule.HANDOFF_CHECKS_CLAIM))
+        && (!s.now.cancelRequested || !has(Rule.HANDOFF_CHECKS_CANCELLATION));
+  }
+
+  private boolean isInTime() {
+    return (!s.now.leaseEnded && !s.now.deadlinePassed) || !has(Rule.HANDOFF_CHECKS_TIME);
+  }
+
+  private void decideHandoff(int i) {
+    if (!isInTime()) {
+      move(i, "is refused after the callback", ends(Exit.RETRY));
+      return;
+    }
+    commit(
+        i,
+        Transaction.HANDOFF,
+        "commits its handoff",
+        (n, self) -> {
+          n.expect(n.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
+          n.now.ledger |= 1 << self.generation;
+        },
+        runs(Step.PREPARED),
+        runs(Step.COMMIT_UNKNOWN));
+  }
+
+  private void askForCommit(int i) {
+    Actor a = s.actors[i];
+    move(i, "cannot tell whether its handoff committed", ends(Exit.UNKNOWN));
+    // Another transaction may have reused the id of a lost one.
+    if (s.now.isInLedger(a) || (a.isForgotten && !has(Rule.COMMIT_IS_PROVEN))) {
+      move(i, "learns that its handoff committed", runs(Step.PREPARED));
+    }
+  }
+
+  private void send(int i) {
+    move(i, "sends, and the effect happens", (n, self) -> effect(n, self, Exit.SUCCEEDED));
+    move(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
+    fault(
+        i,
+        "sends, and the effect happens",
+        ", but the response is lost",
+        (n, self) -> effect(n, self, Exit.UNKNOWN));
+    fault(i, "sends, but nothing arrives", "", ends(Exit.UNKNOWN));
+  }
+
+  private void effect(State n, Actor self, Exit exit) {
+    // A restore loses writes of the older epoch.
+    if (self.epoch == n.now.epoch || !n.isRestored) {
+      Permit permit = n.now.permits[self.generation];
+      n.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
+      n.expect(permit != Permit.NO_EFFECT, Invariant.NO_EFFECT_IS_TRUE);
+      n.expect(n.now.isInLedger(self) || !setup.has(Part.FENCE), Invariant.COMMITTED_IS_TRUE);
+    }
+    n.expect(n.effects == 0 || setup.contract().repeats(), Invariant.NO_SECOND_EFFECT);
+    n.effects = Math.min(2, n.effects + 1);
+    ends(exit).on(n, self);
+  }
+
+  private static Change runs(Step to) {
+    return (n, self) -> {
+      n.hasBegun = true;
+      self.step = to;
+    };
+  }
+
+  private static Change ends(Exit exit) {
+    return (n, self) -> {
+      n.hasBegun = true;
+      self.exit = exit;
+      self.step = Step.ENDED;
+    };
+  }
+
+  private void report(int i) {
+    Actor a = s.actors[i];
+    Exit exit = a.exit;
+    if (!isOurs(i)) {
+      move(i, "may report nothing to another epoch", (n, self) -> self.becomesIdle());
+    } else if (isNamed(a) || a.trusts != null) {
+      transact(
+          i,
+          Transaction.END,
+          exit.text,
+          true,
+          (n, self) -> end(n, self, exit),
+          (n, self) -> {
+            n.ackedOutcome |= n.now.hasEnded();
+            self.becomesIdle();
+          },
+          (n, self) -> self.trusts = null);
+    } else {
+      move(
+          i,
+          exit.text,
+          (n, self) -> {
+            if (exit.permit == Permit.NO_EFFECT) {
+              transitions.reportLate(n.now, self.generation);
+              n.flush();
+            }
+            self.becomesIdle();
+          });
+    }
+  }
+
+  private void releaseClaim(int i) {
+    Change after =
+        (n, self) -> {
+          if (has(Rule.RELEASE_IS_FINAL)) {
+            self.becomesIdle();
+          }
+        };
+    boolean isAllowed = isOurs(i) && isNamed(s.actors[i]);
+    transact(
+        i,
+        Transaction.HAND_BACK,
+        Exit.CLAIM_RELEASED.text,
+        isAllowed,
+        (n, self) -> end(n, self, Exit.CLAIM_RELEASED),
+        after,
+        after);
+    transact(
+        i,
+        Transaction.HAND_BACK,
+        Exit.UNAVAILABLE.text,
+        isAllowed && setup.has(Part.COMMANDS),
+        (n, self) -> {
+          n.now.declined = Transitions.MAX_DECODE_FAILURES - 1;
+          end(n, self, Exit.UNAVAILABLE);
+        },
+        after,
+        after);
+  }
+
+  private void end(State n, Actor self, Exit exit) {
+    n.expect(n.now.isLeasedTo(self), Invariant.LATE_CHANGES_NOTHING);
+    transitions.end(n.now, exit);
+    n.expect(!n.now.hasSucceeded() || !n.now.deadlinePassed, Invariant.SUCCEEDED_IN_TIME);
+  }
+
+  /** Whether the worker finds its claim in the dispatch row. */
+  private boolean isNamed(Actor worker) {
+    return s.now.isLeasedTo(worker)
+        || (s.now.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_NAMES_ITS_CLAIM));
+  }
+
+  private boolean isOurs(int i) {
+    return s.actors[i].epoch == s.now.epoch;
+  }
+}

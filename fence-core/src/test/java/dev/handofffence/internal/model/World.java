@@ -1,0 +1,98 @@
+package dev.handofffence.internal.model;
+
+import dev.handofffence.internal.model.Actor.Step;
+import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Permit;
+import dev.handofffence.internal.model.Tables.Work;
+import java.util.Set;
+
+/** Environment events: expiry, crashes and restores. */
+final class World extends Steps {
+
+  World(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
+    super(setup, rules, locking, sink);
+  }
+
+  @Override
+  void tell() {
+    if (s.now.dispatch == Dispatch.LEASED && !s.now.leaseEnded) {
+      move(WORLD, "the lease expires", (n, self) -> n.now.leaseEnded = true);
+    }
+    if (setup.has(Part.DEADLINE) && s.now.work != Work.ABSENT && !s.now.deadlinePassed) {
+      move(WORLD, "the deadline passes", (n, self) -> n.now.deadlinePassed = true);
+    }
+    boolean canLoseSomething = s.packTables() != s.flushed;
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor a = s.actors[i];
+      canLoseSomething |= a.step == Step.IN_HANDOFF;
+      if (a.step != Step.IDLE) {
+        fault(i, "dies", "", (n, self) -> self.becomesIdle());
+      } else if (a.epoch != s.now.epoch) {
+        move(i, "restarts in the new epoch", (n, self) -> self.epoch = n.now.epoch);
+      }
+    }
+    if (canLoseSomething) {
+      fault(WORLD, "the server crashes and comes back", "", (n, self) -> crash(n));
+    }
+    if (setup.has(Part.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
+      restore();
+    }
+  }
+
+  private static void crash(State n) {
+    n.unpackTables(n.flushed);
+    n.now.revision++; // no actor has observed this state
+    forgetTransactions(n);
+  }
+
+  private static void forgetTransactions(State n) {
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor a = n.actors[i];
+      if (a.step == Step.IN_HANDOFF) {
+        a.step = Step.COMMIT_UNKNOWN;
+      }
+      a.isForgotten |= a.step == Step.COMMIT_UNKNOWN && !n.now.isInLedger(a);
+    }
+  }
+
+  private void restore() {
+    restore("the store is restored to before the first claim", t -> {});
+    if (s.now.permits[1] != Permit.ABSENT) {
+      restore("the store is restored to when the first claim was leased", transitions::claim);
+      restore(
+          "the store is restored to when the first claim was lost",
+          t -> {
+            transitions.claim(t);
+            transitions.end(t, Exit.LOST);
+          });
+    }
+    if (s.wasRunAgain) {
+      restore("the store is restored to when the job was canceled", transitions::cancel);
+    }
+  }
+
+  private interface Past {
+    void on(Tables tables);
+  }
+
+  /** Restores an older state under a new epoch and discards earlier acknowledgments. */
+  private void restore(String what, Past past) {
+    move(
+        WORLD,
+        what,
+        (n, self) -> {
+          n.unpackTables(new State(setup).flushed);
+          transitions.accept(n.now);
+          past.on(n.now);
+          n.now.epoch = 1;
+          n.flush();
+          forgetTransactions(n);
+          n.isRestored = true;
+          n.ackedGenerations = (1 << (n.now.generation + 1)) - 1;
+          n.ackedOutcome = false;
+          n.ackedCancel = false;
+          n.ackedDisable = false;
+        });
+  }
+}

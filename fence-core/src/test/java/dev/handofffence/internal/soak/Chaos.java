@@ -1,0 +1,239 @@
+package dev.handofffence.internal.soak;
+
+import static dev.handofffence.fixture.OneDecision.about;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.PostgresServer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Injects faults one at a time, in an order determined by the seed. */
+final class Chaos {
+
+  private static final int WORKERS = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Harmless refusals: the scope is busy or does not exist yet. */
+  private static final Set<Problem> NOT_NOW =
+      Set.of(Problem.COMMAND_IN_PROGRESS, Problem.SCOPE_NOT_FOUND);
+
+  private final SoakContext context;
+  private final PostgresServer server;
+  private final Fleet fleet;
+  private final Operators operators;
+  private final Random random;
+  private final Map<FaultType, LongSummaryStatistics> struck = new EnumMap<>(FaultType.class);
+  private @Nullable Instant backedUpAt;
+
+  Chaos(SoakContext context, PostgresServer server, Fleet fleet, long seed) {
+    this.context = context;
+    this.server = server;
+    this.fleet = fleet;
+    this.operators = new Operators(context, fleet);
+    this.random = new Random(seed);
+  }
+
+  /** The fault types and their frequency per round. */
+  private enum FaultType {
+    CANCEL(14),
+    KILL_WORKER(4),
+    PAUSE_WORKER(4),
+    CUT_CONNECTION(6),
+    SILENCE_CONNECTION(4),
+    DECIDE(3),
+    RETRY_FAILED(2),
+    DEPLOY(1),
+    CRASH_SERVER(1),
+    RESTART_SERVER(1),
+    DISABLE_SCOPE(1),
+    ROTATE_EPOCH(1),
+    BACK_UP(1),
+    RESTORE(1);
+
+    final int times;
+
+    FaultType(int times) {
+      this.times = times;
+    }
+  }
+
+  /**
+   * Injects faults for the given duration.
+   *
+   * @param check throws on a failure that no injected fault explains
+   * @return the count and duration of each fault type
+   */
+  String run(Duration time, Runnable check) {
+    startWorkers();
+    fleet.awaitStart();
+    long endsAt = System.nanoTime() + time.toNanos();
+    while (System.nanoTime() - endsAt < 0) {
+      for (FaultType fault : round()) {
+        if (System.nanoTime() - endsAt < 0) {
+          fleet.resumeDue();
+          check.run();
+          injectAndMeasure(fault);
+          Retries.pause(100 + random.nextInt(500));
+        }
+      }
+    }
+    return struck.entrySet().stream()
+        .map(e -> "%s %s".formatted(e.getKey(), text(e.getValue())))
+        .collect(Collectors.joining(", "));
+  }
+
+  private void startWorkers() {
+    fleet.start(context.store(), context.deployment(), WORKERS - fleet.size());
+  }
+
+  private void injectAndMeasure(FaultType fault) {
+    long from = System.nanoTime();
+    inject(fault);
+    struck
+        .computeIfAbsent(fault, any -> new LongSummaryStatistics())
+        .accept(Duration.ofNanos(System.nanoTime() - from).toMillis());
+  }
+
+  private static String text(LongSummaryStatistics millis) {
+    return "%d (%.0f ms, at most %d)"
+        .formatted(millis.getCount(), millis.getAverage(), millis.getMax());
+  }
+
+  private List<FaultType> round() {
+    List<FaultType> round = new ArrayList<>();
+    for (FaultType fault : FaultType.values()) {
+      round.addAll(Collections.nCopies(fault.times, fault));
+    }
+    Collections.shuffle(round, random);
+    return round;
+  }
+
+  private void inject(FaultType fault) {
+    switch (fault) {
+      case CANCEL -> cancel();
+      case KILL_WORKER -> {
+        fleet.killOne();
+        startWorkers();
+      }
+      case PAUSE_WORKER -> fleet.pauseOne(300 + random.nextInt(3_000));
+      case CUT_CONNECTION -> fleet.cutOne();
+      case SILENCE_CONNECTION -> fleet.silenceOne(300 + random.nextInt(6_000));
+      case DECIDE -> operators.decideAll();
+      case RETRY_FAILED -> operators.retryFailed(context.anyScope(random));
+      case DEPLOY -> {
+        context.deploy();
+        fleet.killOldest(); // the others stay on the old release for now
+        startWorkers();
+      }
+      case CRASH_SERVER -> server.restart();
+      case RESTART_SERVER -> server.restartInOrder();
+      case DISABLE_SCOPE -> disableScope();
+      case ROTATE_EPOCH -> rotateEpoch();
+      case BACK_UP -> backUp();
+      case RESTORE -> restore(backedUpAt == null ? backUp() : backedUpAt);
+    }
+  }
+
+  /** Prefers recent jobs, which are likely to be unfinished. */
+  private void cancel() {
+    int count = context.enqueuedJobs.size();
+    if (count > 0) {
+      SoakContext.EnqueuedJob chosen =
+          context.enqueuedJobs.get(count - 1 - random.nextInt(Math.min(count, 60)));
+      AuditInfo unwanted =
+          AuditInfo.reason("unwanted").actor("turmoil").commandId("turmoil-" + newId());
+      Retries.retry(() -> context.cancel(about(chosen.scope(), chosen.work()), unwanted));
+    }
+  }
+
+  /** A worker paused in a handoff blocks this until its transaction times out. */
+  private void disableScope() {
+    String scope = context.anyScope(random);
+    try {
+      Retries.retry(
+          () -> {
+            context.disable(scope, TIMEOUT);
+            return true;
+          });
+      context.scopes.remove(scope);
+      context.openScope();
+    } catch (FenceException e) {
+      if (!NOT_NOW.contains(e.problem())) {
+        throw e;
+      }
+    }
+  }
+
+  /** Workers of the old epoch keep running until they are replaced. */
+  private void rotateEpoch() {
+    if (rotate("for fun")) {
+      int outdated = fleet.size();
+      fleet.start(context.store(), context.deployment(), WORKERS);
+      operators.decideAll();
+      for (int i = 0; i < outdated; i++) {
+        fleet.killOldest();
+      }
+    }
+  }
+
+  private Instant backUp() {
+    Instant now = Instant.now();
+    server.backUp();
+    backedUpAt = now;
+    return now;
+  }
+
+  /** No worker runs between the restore and the epoch rotation. */
+  private void restore(Instant stateOf) {
+    fleet.close();
+    server.restore();
+    context.observations.restored(stateOf);
+    while (!rotate("restored")) {
+      Retries.pause(100);
+    }
+    startWorkers();
+    operators.decideAll();
+  }
+
+  /** Returns false on a lock timeout. */
+  private boolean rotate(String reason) {
+    WorkStore store = context.administration();
+    UUID active = Retries.retry(store::epoch).orElseThrow();
+    try {
+      // After a lost response, the previous attempt may already have rotated the epoch.
+      UUID next =
+          Retries.retry(
+              () ->
+                  store
+                      .epoch()
+                      .filter(epoch -> !epoch.equals(active))
+                      .orElseGet(() -> store.rotateEpoch("turmoil", reason, TIMEOUT)));
+      context.enterEpoch(new StoreIdentity(Retries.retry(store::storeId), next));
+      return true;
+    } catch (FenceException e) {
+      if (e.problem() != Problem.STORE_BUSY) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private UUID newId() {
+    return new UUID(random.nextLong(), random.nextLong());
+  }
+}

@@ -1,0 +1,202 @@
+package dev.handofffence.internal.soak;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.fixture.Ledger;
+import dev.handofffence.fixture.ProviderLine;
+import java.io.Serial;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+
+/**
+ * An executor that follows the protocol but randomly stalls, fails, loses responses and throws.
+ * Half of its handoffs use {@code thenSend}; the others manage their own transaction.
+ */
+record ErraticExecutor(
+    WorkContract<String, String> contract,
+    DataSource database,
+    ProviderLine provider,
+    WorkerFaults mishaps,
+    long seed)
+    implements WorkExecutor<String, String>,
+        WorkReconciler<String, String>,
+        WorkCompletionHandler<String, String> {
+
+  private static final int SHORT_MILLIS = 15;
+  private static final int LONG_MILLIS = 1_200;
+  private static final int ENDLESS_MILLIS = 12_000;
+
+  /** The provider was not called. */
+  private static final class NotSentException extends Exception {
+    @Serial private static final long serialVersionUID = 1L;
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+    String begun = provider.begin(work);
+    mishaps.inject(100);
+    mishaps.hang(1_000);
+    // java.util.Random starts with similar values for similar seeds.
+    var random = new SplittableRandom(seed ^ begun.hashCode() * 31L ^ work.payload().hashCode());
+    double luck = random.nextDouble();
+    randomDelay(random, 5);
+    if (luck < 0.08) {
+      return WorkExit.retryBeforeEffect("not_yet");
+    } else if (luck < 0.10) {
+      return WorkExit.failedWithoutEffect("unwanted");
+    }
+    throwIf(luck < 0.13, "before the handoff");
+    WorkExit<String> exit =
+        random.nextBoolean()
+            ? handOffAndSend(work, begun, luck, random)
+            : handOffThenSend(work, begun, luck, random);
+    return luck < 0.25 && exit instanceof WorkExit.Succeeded<String>
+        ? WorkExit.ambiguous("no_answer")
+        : exit;
+  }
+
+  /**
+   * Uses {@code thenSend}. The ledger does not reject repeats, so only the library prevents a
+   * duplicate effect.
+   */
+  private WorkExit<String> handOffAndSend(
+      WorkContext<String, String> work, String begun, double luck, SplittableRandom random) {
+    return work.handOff(
+            tx ->
+                tx.connectionResult(
+                    connection -> {
+                      randomDelay(random, 50);
+                      return Ledger.prepare(
+                          connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
+                    }))
+        .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
+        .thenSend(key -> send(work, begun, luck, random));
+  }
+
+  /** Performs the steps of {@code thenSend} manually. */
+  private WorkExit<String> handOffThenSend(
+      WorkContext<String, String> work, String begun, double luck, SplittableRandom random)
+      throws Exception {
+    Optional<WorkExit<String>> refused = handOff(work, random);
+    if (refused.isPresent()) {
+      return refused.get();
+    }
+    work.cancellation().throwIfCancelled();
+    return WorkExit.succeeded(send(work, begun, luck, random));
+  }
+
+  private String send(
+      WorkContext<String, String> work, String begun, double luck, SplittableRandom random)
+      throws Exception {
+    randomDelay(random, 5);
+    if (luck < 0.17) {
+      throw new NotSentException();
+    }
+    work.cancellation().throwIfCancelled();
+    provider.send(work, begun, luck > 0.20);
+    randomDelay(random, 5);
+    throwIf(luck < 0.22, "after the provider");
+    return "sent";
+  }
+
+  /** Empty when the handoff is committed. */
+  private Optional<WorkExit<String>> handOff(
+      WorkContext<String, String> work, SplittableRandom random) throws Exception {
+    HandoffResult handoff;
+    try (Connection transaction = database.getConnection()) {
+      transaction.setAutoCommit(false);
+      try {
+        OperationResult<HandoffResult> decision = decide(transaction, work);
+        if (decision instanceof OperationResult.Failure<HandoffResult> refused) {
+          return Optional.of(WorkExit.retryBeforeEffect(refused.problem().code()));
+        }
+        handoff = decision.orElseThrow();
+        if (!handoff.handoffPrepared()) {
+          return Optional.of(WorkExit.ambiguous("prepared_earlier"));
+        }
+        randomDelay(random, 50); // rarely, because it blocks epoch rotation
+        work.cancellation().throwIfCancelled();
+        transaction.commit();
+      } catch (CancellationException e) {
+        return Optional.of(WorkExit.retryBeforeEffect("canceled"));
+      } finally {
+        transaction.rollback(); // does nothing after a commit
+      }
+    }
+    work.fence().requireCommitted(handoff);
+    return Optional.empty();
+  }
+
+  private OperationResult<HandoffResult> decide(
+      Connection transaction, WorkContext<String, String> work) throws SQLException {
+    return work.fence()
+        .execute(
+            transaction,
+            (connection, token) ->
+                Ledger.prepare(connection, work, provider.worker(work), contract.providerSafety()),
+            work.cancellation());
+  }
+
+  /**
+   * Queries the provider and the ledger, and randomly fails or hangs. A suspended job without a
+   * committed handoff has sent nothing and cannot send later.
+   */
+  @Override
+  public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)
+      throws Exception {
+    mishaps.inject(10);
+    mishaps.hang(100);
+    if (provider.knows(work)) {
+      return Evidence.applied("seen");
+    }
+    return isHandedOff(work) ? Evidence.unknown() : Evidence.notApplied();
+  }
+
+  private boolean isHandedOff(Work<String, String> work) throws SQLException {
+    try (var connection = database.getConnection();
+        var statement = connection.createStatement();
+        var rows =
+            statement.executeQuery(
+                "SELECT FROM app.ledger WHERE provider_key = '" + work.providerKey() + "'")) {
+      return rows.next();
+    }
+  }
+
+  /** Records the final state and randomly fails after the write. */
+  @Override
+  public void onCompletion(DSLContext tx, Work<String, String> work) {
+    tx.execute(
+        "INSERT INTO app.told VALUES (?, ?, clock_timestamp())",
+        work.id(),
+        work.state().name().toLowerCase(Locale.ROOT));
+    mishaps.inject(20);
+  }
+
+  private static void throwIf(boolean isUnlucky, String where) {
+    if (isUnlucky) {
+      throw new IllegalStateException("Bad luck " + where);
+    }
+  }
+
+  /** Sleeps, sometimes past the lease duration and rarely past the attempt timeout. */
+  private static void randomDelay(SplittableRandom random, int rarity) throws InterruptedException {
+    int longest = random.nextInt(rarity) == 0 ? LONG_MILLIS : SHORT_MILLIS;
+    Thread.sleep(random.nextInt(300 * rarity) == 0 ? ENDLESS_MILLIS : random.nextInt(longest));
+  }
+}

@@ -1,0 +1,149 @@
+package dev.handofffence.internal.soak;
+
+import dev.handofffence.fixture.ChildJvm;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.WireFault;
+import dev.handofffence.testing.WirePoint;
+import dev.handofffence.testing.WireProxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+
+/** The worker processes, each behind a proxy that can reset or stall its connections. */
+final class Fleet implements AutoCloseable {
+
+  private final SoakContext context;
+  private final PostgresServer server;
+  private final Random random;
+  private final List<Worker> workers = new ArrayList<>();
+  private final List<Pause> pauses = new ArrayList<>();
+
+  Fleet(SoakContext context, PostgresServer server, long seed) {
+    this.context = context;
+    this.server = server;
+    this.random = new Random(seed);
+  }
+
+  private record Worker(UUID id, ChildJvm process, WireProxy proxy) {
+
+    void kill() {
+      process.kill();
+      proxy.close();
+    }
+  }
+
+  /** A paused process or connection and the time to resume it. */
+  private record Pause(Worker worker, Runnable end, long until) {}
+
+  /** Starts workers without waiting for them. */
+  void start(StoreIdentity store, int deployment, int count) {
+    for (int i = 0; i < count; i++) {
+      workers.add(worker(store, deployment));
+    }
+  }
+
+  /** Waits until all workers have started. */
+  void awaitStart() {
+    workers.forEach(worker -> worker.process().next());
+  }
+
+  private Worker worker(StoreIdentity store, int deployment) {
+    WireProxy proxy = server.proxy();
+    UUID id = UUID.randomUUID();
+    ChildJvm process =
+        ChildJvm.start(
+            SoakWorker.class,
+            "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/" + context.database.name(),
+            store.storeId().toString(),
+            store.epoch().toString(),
+            Integer.toString(context.provider.port()),
+            id.toString(),
+            Long.toString(random.nextLong()),
+            Integer.toString(deployment));
+    return new Worker(id, process, proxy);
+  }
+
+  /** Returns whether the worker's process is alive. */
+  boolean isAlive(UUID worker) {
+    return workers.stream().anyMatch(known -> known.id().equals(worker));
+  }
+
+  /** Kills the oldest worker, even if it is paused. */
+  void killOldest() {
+    workers.remove(0).kill();
+  }
+
+  /** Kills a random worker. */
+  void killOne() {
+    workers.remove(random.nextInt(workers.size())).kill();
+  }
+
+  /** Pauses a process until {@link #resumeDue} resumes it. */
+  void pauseOne(int millis) {
+    Worker worker = any();
+    worker.process().pause();
+    pause(worker, worker.process()::resume, millis);
+  }
+
+  /** Resets a connection before or after the server executes a request. */
+  void cutOne() {
+    any().proxy().cut(anyPoint());
+  }
+
+  /** Temporarily stalls a connection in one direction. */
+  void silenceOne(int millis) {
+    Worker worker = any();
+    WireFault silence = worker.proxy().hold(anyPoint());
+    pause(worker, random.nextBoolean() ? silence::release : silence::cut, millis);
+  }
+
+  private WirePoint anyPoint() {
+    return random.nextBoolean() ? WirePoint.before(sql -> true) : WirePoint.after(sql -> true);
+  }
+
+  private Worker any() {
+    return workers.get(random.nextInt(workers.size()));
+  }
+
+  private void pause(Worker worker, Runnable end, int millis) {
+    pauses.add(new Pause(worker, end, System.nanoTime() + millis * 1_000_000L));
+  }
+
+  void resumeDue() {
+    long now = System.nanoTime();
+    List<Pause> due = pauses.stream().filter(pause -> pause.until() - now <= 0).toList();
+    due.stream()
+        .filter(pause -> workers.contains(pause.worker()))
+        .map(Pause::end)
+        .forEach(Runnable::run);
+    pauses.removeAll(due);
+  }
+
+  /** Fails if a worker has exited unexpectedly. */
+  void check() {
+    for (Worker worker : workers) {
+      if (!worker.process().isAlive()) {
+        throw new AssertionError("A worker ended by itself: " + worker.process().output());
+      }
+    }
+  }
+
+  int size() {
+    return workers.size();
+  }
+
+  /** Returns the tail of each worker's output. */
+  List<String> output() {
+    return workers.stream().flatMap(worker -> worker.process().output().stream()).toList();
+  }
+
+  /** Kills all workers. */
+  @Override
+  public void close() {
+    workers.forEach(Worker::kill);
+    workers.clear();
+    pauses.clear();
+  }
+}

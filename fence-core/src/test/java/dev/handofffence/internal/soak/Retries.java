@@ -1,0 +1,71 @@
+package dev.handofffence.internal.soak;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.jooq.exception.DataAccessException;
+
+/** Retries operations that a server restart can interrupt. */
+final class Retries {
+
+  private static final long MAX_NANOS = Duration.ofMinutes(2).toNanos();
+  private static final long LONG_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private Retries() {}
+
+  /** Returns the first result, retrying on connection failures. */
+  static <T> T retry(Callable<T> operation) {
+    long askedAt = System.nanoTime();
+    String heard = "nothing but the answer";
+    while (true) {
+      try {
+        T answer = operation.call();
+        reportSlow(System.nanoTime() - askedAt, heard);
+        return answer;
+      } catch (Exception e) {
+        if (!isOutage(e)) {
+          throw unchecked(e);
+        } else if (System.nanoTime() - askedAt > MAX_NANOS) {
+          throw new AssertionError("An outage that does not end", e);
+        }
+        heard = e + " because of " + e.getCause();
+      }
+      pause(50);
+    }
+  }
+
+  /** Only logs, because the machine may simply be busy. */
+  private static void reportSlow(long nanos, String heard) {
+    if (nanos > LONG_NANOS) {
+      String where =
+          StackWalker.getInstance().walk(s -> s.skip(2).findFirst().orElseThrow()).toString();
+      WorkSoak.report("%.1f s at %s; last heard: %s".formatted(nanos / 1e9, where, heard));
+    }
+  }
+
+  static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static boolean isOutage(Exception e) {
+    if (e instanceof FenceException refused) {
+      return refused.problem() == Problem.STORE_UNAVAILABLE;
+    }
+    return e instanceof DataAccessException || isFromTestQuery(e);
+  }
+
+  private static boolean isFromTestQuery(Exception e) {
+    return e instanceof IllegalStateException && e.getCause() instanceof SQLException;
+  }
+
+  private static RuntimeException unchecked(Exception e) {
+    return e instanceof RuntimeException known ? known : new IllegalStateException(e);
+  }
+}

@@ -1,0 +1,115 @@
+package dev.handofffence.internal.soak;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Ledger;
+import dev.handofffence.fixture.Provider;
+import dev.handofffence.internal.operator.ScopeDisabler;
+import dev.handofffence.internal.queue.EnqueueLimits;
+import dev.handofffence.internal.queue.Enqueuer;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.history.Observations;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** State shared by the soak test's threads: store, epoch, scopes and observations. */
+final class SoakContext implements AutoCloseable {
+
+  private static final int SCOPES = 6;
+
+  final DurableDatabase database;
+  final Observations observations = new Observations();
+  final Provider provider;
+  final List<String> scopes = new CopyOnWriteArrayList<>();
+  final List<EnqueuedJob> enqueuedJobs = new CopyOnWriteArrayList<>();
+  private final HikariDataSource operators;
+  private final HikariDataSource applications;
+  private volatile StoreIdentity store;
+  private final AtomicInteger deployment = new AtomicInteger();
+  private int scopesMade;
+
+  /** An enqueued job and its scope. */
+  record EnqueuedJob(String scope, UUID work) {}
+
+  SoakContext(DurableDatabase database) {
+    this.database = database;
+    this.provider = Provider.start(observations, database);
+    this.store = database.store();
+    this.operators = SoakWorker.pool(database.operator(), 2);
+    this.applications = SoakWorker.pool(database.runtime(), 2);
+    Ledger.create(database);
+    for (int i = 0; i < SCOPES; i++) {
+      openScope();
+    }
+  }
+
+  /** Adds a scope to those that traffic uses. */
+  void openScope() {
+    scopes.add("tenant-" + ++scopesMade);
+  }
+
+  String anyScope(Random random) {
+    return scopes.get(random.nextInt(scopes.size()));
+  }
+
+  /** Returns the store id and the current epoch. */
+  StoreIdentity store() {
+    return store;
+  }
+
+  void enterEpoch(StoreIdentity next) {
+    store = next;
+  }
+
+  /** Returns the number of the deployment that enqueues jobs. */
+  int deployment() {
+    return deployment.get();
+  }
+
+  void deploy() {
+    deployment.incrementAndGet();
+  }
+
+  Enqueuer enqueuer() {
+    return new Enqueuer(store, applications, EnqueueLimits.standard(), true);
+  }
+
+  WorkOperator operator() {
+    return WorkOperator.of(operators);
+  }
+
+  /** Disables a scope unless the lock wait times out. */
+  void disable(String scope, Duration timeout) {
+    AuditInfo decision = AuditInfo.reason("gone").actor("turmoil").commandId("gone");
+    new ScopeDisabler(store, operators).disable(scope, decision, timeout);
+  }
+
+  /** Cancels a job and records the acknowledgment. Returns whether it was canceled. */
+  boolean cancel(WorkFilter work, AuditInfo decision) {
+    boolean isDone = operator().cancel(work, decision).changed() > 0;
+    operator()
+        .list(work.withState(WorkState.CANCELED), 1)
+        .forEach(w -> observations.canceled(w.workId()));
+    return isDone;
+  }
+
+  WorkStore administration() {
+    return WorkStore.of(database.owner());
+  }
+
+  @Override
+  public void close() {
+    provider.close();
+    operators.close();
+    applications.close();
+  }
+}

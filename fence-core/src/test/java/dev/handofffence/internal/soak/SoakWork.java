@@ -1,0 +1,57 @@
+package dev.handofffence.internal.soak;
+
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Locale;
+
+/**
+ * One contract per provider safety, with short leases and retry delays. Each deployment changes the
+ * policies and writes payloads that earlier deployments cannot decode.
+ */
+final class SoakWork {
+
+  private SoakWork() {}
+
+  static WorkContract<String, String> definition(ProviderSafety safety, int deployment) {
+    return WorkContract.of(
+            "soak." + safety.name().toLowerCase(Locale.ROOT),
+            new Payload(deployment),
+            PayloadCodecs.text(),
+            safety)
+        .retryPolicy(
+            RetryPolicy.maxAttempts(5 + deployment % 3)
+                .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
+                .maxAge(Duration.ofSeconds(90)))
+        .timeout(Duration.ofSeconds(10))
+        .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
+        .notifyOnCompletion();
+  }
+
+  /** Encodes text with the deployment number as a prefix. */
+  private record Payload(int deployment) implements PayloadCodec<String> {
+
+    @Override
+    public String format() {
+      return "notice";
+    }
+
+    @Override
+    public byte[] encode(String value) {
+      return (deployment + ":" + value).getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public String decode(byte[] bytes) {
+      String[] parts = new String(bytes, StandardCharsets.UTF_8).split(":", 2);
+      if (Integer.parseInt(parts[0]) > deployment) {
+        throw new IllegalArgumentException("This payload was written by a later deployment");
+      }
+      return parts[1];
+    }
+  }
+}

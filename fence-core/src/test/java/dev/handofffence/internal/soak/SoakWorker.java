@@ -1,0 +1,144 @@
+package dev.handofffence.internal.soak;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.TransactionRunner;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.ChildJvm;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** A worker process that runs until it is killed. */
+final class SoakWorker {
+
+  private static final int EXECUTORS = 8;
+
+  /** The session timeouts that protocol section 8 requires. */
+  private static final String TIMEOUTS =
+      "-c lock_timeout=1s -c statement_timeout=3s -c idle_in_transaction_session_timeout=2s";
+
+  private final String url;
+  private final StoreIdentity store;
+  private final ProviderLine provider;
+  private final long seed;
+  private final int deployment;
+  private final WorkerFaults mishaps;
+
+  private SoakWorker(String[] arguments) {
+    this.url = arguments[0];
+    this.store = StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
+    this.provider = new ProviderLine(Integer.parseInt(arguments[3]));
+    this.seed = Long.parseLong(arguments[5]);
+    this.deployment = Integer.parseInt(arguments[6]);
+    this.mishaps = new WorkerFaults(seed);
+  }
+
+  /** Arguments: URL, store id, epoch, port of the provider, worker id, seed, deployment. */
+  public static void main(String[] arguments) throws InterruptedException {
+    CountDownLatch asked = new CountDownLatch(1);
+    ChildJvm.endWithParent(asked::countDown);
+    try (var worker =
+        new SoakWorker(arguments)
+            .worker()
+            .name(arguments[4])
+            .pollInterval(Duration.ofMillis(10), Duration.ofMillis(200))
+            .start()) {
+      ChildJvm.print("started " + worker.health());
+      asked.await();
+    }
+    System.exit(0);
+  }
+
+  private Worker.Builder worker() {
+    PGSimpleDataSource source = connections(DurableDatabase.RUNTIME);
+    source.setOptions(TIMEOUTS);
+    DataSource application = pool(source, EXECUTORS);
+    exhaustPeriodically(application);
+    WorkQueue queue =
+        WorkQueue.builder(mishaps.withFaults(connections(DurableDatabase.RUNTIME)))
+            .transactions(transactions(application))
+            .storeId(store.storeId())
+            .epoch(store.epoch())
+            .build();
+    return Worker.builder(queue)
+        .dispatcher(mishaps.withFaults(connections(DurableDatabase.DISPATCHER)))
+        .threadPool(mishaps.withFaults(Executors.newCachedThreadPool()))
+        .concurrency(EXECUTORS)
+        .register(
+            Arrays.stream(ProviderSafety.values())
+                .map(safety -> SoakWork.definition(safety, deployment))
+                .map(work -> new ErraticExecutor(work, application, provider, mishaps, seed))
+                .toArray(ErraticExecutor[]::new));
+  }
+
+  /** Half of the workers leave the transactions to the library, as most users do. */
+  private TransactionRunner transactions(DataSource application) {
+    return seed % 2 == 0
+        ? new OwnTransactions(application)
+        : DSL.using(application, SQLDialect.POSTGRES)::transactionResult;
+  }
+
+  /** Periodically exhausts the connection pool. */
+  private void exhaustPeriodically(DataSource pool) {
+    SplittableRandom random = new SplittableRandom(~seed);
+    Thread greedy =
+        new Thread(
+            () -> {
+              while (true) {
+                Retries.pause(2_000 + random.nextInt(6_000));
+                hold(pool, EXECUTORS, random.nextInt(1_500));
+              }
+            },
+            "greedy");
+    greedy.setDaemon(true);
+    greedy.start();
+  }
+
+  private static void hold(DataSource pool, int connections, int millis) {
+    if (connections == 0) {
+      Retries.pause(millis);
+      return;
+    }
+    try (Connection held = pool.getConnection()) {
+      hold(pool, connections - 1, held.isClosed() ? 0 : millis);
+    } catch (SQLException e) {
+      Retries.pause(millis); // the rest is in use
+    }
+  }
+
+  /** Creates a pool that tolerates server outages. */
+  static HikariDataSource pool(DataSource source, int connections) {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(source);
+    config.setMaximumPoolSize(connections);
+    config.setConnectionTimeout(2_000);
+    config.setInitializationFailTimeout(-1);
+    return new HikariDataSource(config);
+  }
+
+  private PGSimpleDataSource connections(String role) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    source.setUrl(url);
+    source.setUser(role);
+    source.setPassword(DurableDatabase.PASSWORD);
+    source.setConnectTimeout(2);
+    source.setSocketTimeout(10);
+    return source;
+  }
+}

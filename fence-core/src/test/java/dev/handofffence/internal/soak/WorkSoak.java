@@ -1,0 +1,137 @@
+package dev.handofffence.internal.soak;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.history.HistoryChecker;
+import dev.handofffence.testing.history.Violation;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Runs jobs under worker and server crashes, pauses, network faults, restores, cancellations,
+ * disabled scopes, epoch rotations and deployments, then checks the history.
+ *
+ * <p>Run it with {@code mvn -Psoak -pl fence-core -am -Dsoak.minutes=10}. {@code -Dsoak.seed}
+ * repeats the random choices of an earlier run, but not its timing.
+ */
+@Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
+class WorkSoak {
+
+  private static final Duration DRAIN = Duration.ofMinutes(30);
+
+  private final Duration time =
+      Duration.ofMillis(
+          (long) (Double.parseDouble(System.getProperty("soak.minutes", "10")) * 60_000));
+  private final long seed =
+      Long.parseLong(
+          System.getProperty("soak.seed", Long.toString(new Random().nextInt(1_000_000))));
+
+  @Test
+  void history_isSoundAfterFaults() throws Exception {
+    report("seed " + seed + ", " + time + "; repeat with -Dsoak.seed=" + seed);
+    try (PostgresServer server = PostgresServer.startDurable();
+        DurableDatabase database = DurableDatabase.create(server)) {
+      try (SoakContext context = new SoakContext(database);
+          Fleet fleet = new Fleet(context, server, seed)) {
+        Traffic traffic = new Traffic(context, seed);
+        Background<Integer> commands = Background.start(traffic::run);
+        Chaos chaos = new Chaos(context, server, fleet, seed);
+        report("struck: " + chaos.run(time, () -> check(fleet, commands)));
+        traffic.stop();
+        report("commands of acceptance: " + commands.result());
+        settle(context, fleet);
+        context.observations.atRest();
+        report("Works: " + summary(database) + ", effects " + context.provider.effects());
+        report("History: " + events(database));
+        List<Violation> violations =
+            HistoryChecker.check(database.superuser(), context.observations);
+        assertThat(violations.stream().collect(groupingBy(Violation::rule, counting())))
+            .as("seed %d, such as %s", seed, violations.stream().findFirst().orElse(null))
+            .isEmpty();
+      }
+    }
+  }
+
+  private static void check(Fleet fleet, Background<?> commands) {
+    fleet.check();
+    if (commands.isDone()) {
+      throw new AssertionError("Acceptance has ended", failureOf(commands));
+    }
+  }
+
+  private static Throwable failureOf(Background<?> ended) {
+    try {
+      return new IllegalStateException("with " + ended.result());
+    } catch (Exception | AssertionError e) {
+      return e;
+    }
+  }
+
+  /**
+   * Finishes the remaining jobs: drains the queue, kills the workers so that nothing more can be
+   * sent, and resolves suspended jobs.
+   */
+  private static void settle(SoakContext context, Fleet fleet) {
+    Operators operators = new Operators(context, fleet);
+    long giveUpAt = System.nanoTime() + DRAIN.toNanos();
+    while (count(context.database, "true") > 0 && System.nanoTime() - giveUpAt < 0) {
+      fleet.close();
+      Retries.pause(500); // requests of killed workers may still be in transit
+      operators.decideAll();
+      fleet.start(context.store(), context.deployment(), 2);
+      while (count(context.database, "state <> 'suspended'") > 0
+          && System.nanoTime() - giveUpAt < 0) {
+        fleet.check();
+        Retries.pause(200);
+      }
+    }
+    if (count(context.database, "true") > 0) {
+      report("Workers say: " + String.join("\n", fleet.output()));
+    }
+  }
+
+  /** Counts unfinished jobs and pending completion events. */
+  private static int count(DurableDatabase database, String condition) {
+    return Integer.parseInt(
+        database.queryValue(
+            "SELECT (SELECT count(*) FROM durable.dispatch WHERE "
+                + condition
+                + ") + (SELECT count(*) FROM durable.completion_event)"));
+  }
+
+  private static String summary(DurableDatabase database) {
+    return database.queryValue(
+        """
+        SELECT string_agg(format('%s %s', kind, works), ', ' ORDER BY kind)
+        FROM (SELECT concat_ws('/', state, reason) AS kind, count(*) AS works
+              FROM durable.work_state GROUP BY 1
+              UNION ALL SELECT 'claims', count(*) FROM durable.permit
+              UNION ALL SELECT 'handoffs', count(*) FROM app.handoff
+              UNION ALL SELECT 'told', count(*) FROM app.told) s
+        """);
+  }
+
+  private static String events(DurableDatabase database) {
+    return database.queryValue(
+        """
+        SELECT string_agg(format('%s %s', kind, entries), ', ' ORDER BY entries DESC, kind)
+        FROM (SELECT concat_ws(':', event, code) AS kind, count(*) AS entries
+              FROM durable.work_history GROUP BY 1) s
+        """);
+  }
+
+  static void report(String line) {
+    System.out.printf("[soak %tT] %s%n", LocalTime.now(ZoneId.systemDefault()), line);
+  }
+}

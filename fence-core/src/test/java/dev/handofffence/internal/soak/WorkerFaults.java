@@ -1,0 +1,84 @@
+package dev.handofffence.internal.soak;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+
+/** Injects random faults where a worker calls third-party code. */
+final class WorkerFaults {
+
+  private static final List<Supplier<Error>> ERRORS =
+      List.of(
+          () -> new OutOfMemoryError("unable to create native thread"),
+          () -> new StackOverflowError("mishap"),
+          () -> new NoClassDefFoundError("mishap"));
+
+  private final SplittableRandom random;
+
+  WorkerFaults(long seed) {
+    this.random = new SplittableRandom(seed);
+  }
+
+  /** Throws an error with probability {@code 1 / rarity}. */
+  synchronized void inject(int rarity) {
+    if (random.nextInt(rarity) == 0) {
+      throw ERRORS.get(random.nextInt(ERRORS.size())).get();
+    }
+  }
+
+  /** Blocks past the attempt timeout with probability {@code 1 / rarity}. */
+  void hang(int rarity) throws InterruptedException {
+    boolean hangs;
+    synchronized (this) {
+      hangs = random.nextInt(rarity) == 0;
+    }
+    if (hangs) {
+      Thread.sleep(12_000);
+    }
+  }
+
+  Executor withFaults(Executor executor) {
+    return task -> {
+      inject(500);
+      executor.execute(task);
+    };
+  }
+
+  /** Wraps a data source so that connecting and preparing statements randomly fail. */
+  DataSource withFaults(DataSource source) {
+    return (DataSource)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {DataSource.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("getConnection")) {
+                inject(50);
+                return withFaults(source.getConnection());
+              }
+              return method.invoke(source, arguments);
+            });
+  }
+
+  private Connection withFaults(Connection connection) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {Connection.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("prepareStatement")) {
+                inject(2_000);
+              }
+              try {
+                return method.invoke(connection, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause() == null ? new SQLException(e) : e.getCause();
+              }
+            });
+  }
+}

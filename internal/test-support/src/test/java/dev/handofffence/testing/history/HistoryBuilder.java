@@ -1,0 +1,121 @@
+package dev.handofffence.testing.history;
+
+import dev.handofffence.testing.history.Fact.Activated;
+import dev.handofffence.testing.history.Fact.Contract;
+import dev.handofffence.testing.history.Fact.Dispatch;
+import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.Finished;
+import dev.handofffence.testing.history.Fact.Handoff;
+import dev.handofffence.testing.history.Fact.Invocation;
+import dev.handofffence.testing.history.Fact.Lease;
+import dev.handofffence.testing.history.Fact.Permit;
+import dev.handofffence.testing.history.Fact.Work;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds histories of one job: enqueued at 0 ms, claimed by worker Alice at 10, started at 20,
+ * handed off at 30, sent at 40 and settled at 60. Bob is a second worker.
+ */
+final class HistoryBuilder {
+
+  static final UUID WORK = UUID.fromString("00000000-0000-0000-0000-000000000001");
+  static final UUID ALICE = UUID.fromString("00000000-0000-0000-0000-00000000000a");
+  static final UUID BOB = UUID.fromString("00000000-0000-0000-0000-00000000000b");
+
+  private final List<Fact> facts = new ArrayList<>();
+
+  private HistoryBuilder() {}
+
+  /** A job row without a dispatch row. */
+  static HistoryBuilder accepted(String safety) {
+    Contract contract =
+        new Contract(
+            safety,
+            3,
+            Duration.ofMillis(100),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(10),
+            List.of(),
+            Duration.ofMillis(500),
+            Duration.ofSeconds(5),
+            true);
+    return new HistoryBuilder()
+        .and(
+            new Activated(at(-10), 1),
+            new Enqueued(at(1), WORK, "tenant/command", Duration.ZERO, null),
+            new Work(at(0), contract, false));
+  }
+
+  /** Waits for its next attempt. */
+  static HistoryBuilder ready(String safety) {
+    return accepted(safety).and(row("ready", false, null));
+  }
+
+  /** A valid, successful history. */
+  static HistoryBuilder succeeded(String safety) {
+    return accepted(safety).and(permit(1, 1, "applied", 10, 60)).and(attempt(1));
+  }
+
+  /** Its only attempt ended without an effect. */
+  static HistoryBuilder ended(String state) {
+    return accepted("provider_keyed")
+        .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
+  }
+
+  /** The job is suspended after an attempt with an unknown outcome. */
+  static HistoryBuilder ambiguous(String safety) {
+    return accepted(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
+  }
+
+  /** Alice begins, hands off and sends. */
+  static Fact[] attempt(int number) {
+    return new Fact[] {
+      new Invocation(at(20), ALICE, number, true), new Handoff(at(30), ALICE, number), effect(40)
+    };
+  }
+
+  static Effect effect(int millis) {
+    return new Effect(at(millis), ALICE, 1, WORK, true, at(20));
+  }
+
+  static Permit permit(int generation, int attempt, String state, int from, int until) {
+    return new Permit(at(from), generation, attempt, 1, ALICE, state, at(until));
+  }
+
+  static Permit held(UUID worker) {
+    return new Permit(at(10), 1, 1, 1, worker, "admitted", null);
+  }
+
+  static Dispatch leased(int until) {
+    return row("leased", false, new Lease(ALICE, at(10), at(until)));
+  }
+
+  private static Dispatch row(String state, boolean isAmbiguous, @Nullable Lease lease) {
+    return new Dispatch(at(0), state, 1, 1, isAmbiguous, null, lease);
+  }
+
+  static Instant at(int millis) {
+    return Instant.parse("2026-01-01T12:00:00Z").plusMillis(millis);
+  }
+
+  HistoryBuilder and(Fact... more) {
+    facts.addAll(Arrays.asList(more));
+    return this;
+  }
+
+  HistoryBuilder without(Class<? extends Fact> kind) {
+    facts.removeIf(kind::isInstance);
+    return this;
+  }
+
+  WorkHistory history() {
+    return new WorkHistory(WORK, List.copyOf(facts));
+  }
+}
