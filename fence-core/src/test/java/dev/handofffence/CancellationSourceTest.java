@@ -21,7 +21,7 @@ class CancellationSourceTest {
   private final CancellationSource source = new CancellationSource();
 
   @Test
-  void action_runsOnceHoweverOftenTheSourceIsCancelled() {
+  void repeatedCancel_runsActionOnce() {
     source.token().onCancel(runs::incrementAndGet);
     assertThat(source.token().isCancelled()).isFalse();
     source.cancel();
@@ -31,7 +31,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void actionRegisteredAfterwards_runsAtOnce() {
+  void actionRegisteredAfterCancel_runsImmediately() {
     source.cancel();
     source.token().onCancel(runs::incrementAndGet);
     assertThat(runs).hasValue(1);
@@ -47,7 +47,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void throwIfCancelled_throwsOnlyThen() {
+  void throwIfCancelled_throwsOnlyAfterCancel() {
     source.token().throwIfCancelled();
     source.cancel();
     assertThatThrownBy(() -> source.token().throwIfCancelled())
@@ -55,7 +55,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void throwingAction_doesNotKeepTheOthersFromRunning() {
+  void failingAction_doesNotSkipOthers() {
     IllegalStateException first = new IllegalStateException("first");
     IllegalStateException second = new IllegalStateException("second");
     source.token().onCancel(() -> raise(first));
@@ -67,7 +67,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void errorOfAnAction_doesNotKeepTheOthersFromRunning() {
+  void errorInAction_doesNotSkipOthers() {
     StackOverflowError error = new StackOverflowError();
     source
         .token()
@@ -82,7 +82,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void linkedSource_isCancelledWithAnyParentAndCancelsNone() {
+  void cancellation_propagatesOnlyFromParentToChild() {
     CancellationSource other = new CancellationSource();
     try (CancellationSource linked = CancellationSource.linkedTo(source.token(), other.token())) {
       other.cancel();
@@ -96,7 +96,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void linkToACancelledParent_isCancelledAtOnce() {
+  void linkToCanceledParent_cancelsImmediately() {
     source.cancel();
     try (CancellationSource linked = CancellationSource.linkedTo(source.token())) {
       assertThat(linked.token().isCancelled()).isTrue();
@@ -104,7 +104,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void closedLinkedSource_followsNobody() {
+  void closedSource_ignoresParents() {
     CancellationSource linked = CancellationSource.linkedTo(source.token());
     linked.close();
     source.cancel();
@@ -112,20 +112,20 @@ class CancellationSourceTest {
   }
 
   @Test
-  void timeThatIsOver_cancels() {
+  void expiredTimeout_cancels() {
     source.cancelAfter(Duration.ofDays(1)).cancelAfter(Duration.ofMillis(1));
     await().atMost(Duration.ofMinutes(5)).until(source.token()::isCancelled);
     source.close();
   }
 
   @Test
-  void negativeTime_isRefused() {
+  void negativeTimeout_isRejected() {
     assertThatThrownBy(() -> source.cancelAfter(Duration.ofMillis(-1)))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void closedSource_isNotCancelledByItsTime() {
+  void closedSource_ignoresTimeout() {
     IdentityHashMap<CancellationToken, Boolean> closed = new IdentityHashMap<>();
     for (int round = 0; round < 2_000; round++) {
       CancellationSource closing = new CancellationSource().cancelAfter(Duration.ofNanos(1));
@@ -145,19 +145,19 @@ class CancellationSourceTest {
   @Test
   void closing_waitsForARunInProgress() throws Exception {
     CountDownLatch running = new CountDownLatch(1);
-    CountDownLatch goOn = new CountDownLatch(1);
+    CountDownLatch proceed = new CountDownLatch(1);
     CancellationToken.Registration registration =
         source
             .token()
             .onCancel(
                 () -> {
                   running.countDown();
-                  awaitQuietly(goOn);
+                  awaitQuietly(proceed);
                   runs.incrementAndGet();
                 });
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try {
-      Future<?> cancelling = threads.submit(source::cancel);
+      Future<?> canceling = threads.submit(source::cancel);
       running.await();
       Future<Integer> seenAfterClose =
           threads.submit(
@@ -165,9 +165,9 @@ class CancellationSourceTest {
                 registration.close();
                 return runs.get();
               });
-      goOn.countDown();
+      proceed.countDown();
       assertThat(seenAfterClose.get()).isEqualTo(1);
-      cancelling.get();
+      canceling.get();
     } finally {
       threads.shutdownNow();
     }
@@ -196,7 +196,7 @@ class CancellationSourceTest {
         CancellationSource raced = new CancellationSource();
         AtomicInteger ran = new AtomicInteger();
         CyclicBarrier start = new CyclicBarrier(2);
-        Future<?> cancelling =
+        Future<?> canceling =
             threads.submit(
                 () -> {
                   start.await();
@@ -209,7 +209,7 @@ class CancellationSourceTest {
                   start.await();
                   return raced.token().onCancel(ran::incrementAndGet);
                 });
-        cancelling.get();
+        canceling.get();
         registering.get();
         assertThat(ran).hasValue(1);
       }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** Versions of a payload's form. */
+/** Payload versions and upgrades. */
 class WorkContractTest {
 
   record OldCharge(String card, long cents) {}
@@ -28,7 +28,7 @@ class WorkContractTest {
   }
 
   @Test
-  void version_isOneUnlessSaid() {
+  void version_defaultsToOne() {
     assertThat(WorkContract.of("c", String.class, Void.class, ProviderSafety.IDEMPOTENT))
         .hasToString("c/1");
   }
@@ -45,7 +45,7 @@ class WorkContractTest {
   }
 
   @Test
-  void upgrade_changesNothingOfTheContractsOwnVersion() throws Exception {
+  void upgrade_doesNotAffectCurrentVersion() throws Exception {
     Charge charge = new Charge("4711", new Amount(1999, "USD"));
 
     assertThat(UPGRADED.payloadCodec(2)).contains(UPGRADED.payloadCodec());
@@ -54,14 +54,14 @@ class WorkContractTest {
   }
 
   @Test
-  void upgrade_isOfOneVersionAndOfOneContract() {
+  void upgrade_addsOneVersionToACopy() {
     assertThat(UPGRADED.versions()).containsExactlyInAnyOrder(1, 2);
     assertThat(UPGRADED.payloadCodec(3)).isEmpty();
-    assertThat(SECOND.versions()).as("an earlier constant is as it was").containsExactly(2);
+    assertThat(SECOND.versions()).as("the original is unchanged").containsExactly(2);
   }
 
   @Test
-  void settingsThatFollow_keepVersionsAndUpgrades() {
+  void laterSettings_preserveUpgrades() {
     assertThat(
             UPGRADED
                 .retryPolicy(RetryPolicy.maxAttempts(3))
@@ -73,21 +73,21 @@ class WorkContractTest {
     assertThat(UPGRADED.version(3).versions()).containsExactlyInAnyOrder(1, 3);
   }
 
-  /** After a deployment was taken back, its Work waits for the older version. */
+  /** After a rollback, the older release must process jobs from the newer one. */
   @Test
   void upgrade_mayBeFromANewerVersion() throws Exception {
-    WorkContract<OldCharge, String> takenBack =
+    WorkContract<OldCharge, String> rolledBack =
         WorkContract.of("charge-card", OldCharge.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .upgrade(
                 2, Charge.class, charge -> new OldCharge(charge.card(), charge.amount().cents()));
     byte[] newer = SECOND.payloadCodec().encode(new Charge("4711", new Amount(1999, "EUR")));
 
-    assertThat(takenBack.payloadCodec(2).orElseThrow().decode(newer))
+    assertThat(rolledBack.payloadCodec(2).orElseThrow().decode(newer))
         .isEqualTo(new OldCharge("4711", 1999));
   }
 
   @Test
-  void versionsThatContradict_areRefused() {
+  void conflictingVersions_areRejected() {
     assertInvalid(() -> SECOND.version(0));
     assertInvalid(() -> UPGRADED.version(1));
     assertInvalid(() -> SECOND.upgrade(0, OldCharge.class, WorkContractTest::upgrade));
@@ -96,7 +96,7 @@ class WorkContractTest {
   }
 
   @Test
-  void payloadOfVoid_isRefused() {
+  void voidPayload_isRejected() {
     assertInvalid(() -> WorkContract.of("c", Void.class, Void.class, ProviderSafety.IDEMPOTENT));
   }
 

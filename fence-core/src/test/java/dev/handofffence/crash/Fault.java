@@ -188,8 +188,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "queue/EnqueueSql",
-              "({0} in (select work_id from kept)) is true",
-              "({0} is not null) is true"));
+              "isTrue(wasInserted)", "noCondition()"));
     }
   },
 

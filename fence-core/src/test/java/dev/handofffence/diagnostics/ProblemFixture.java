@@ -27,7 +27,6 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.queue.EnqueueLimits;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SuspendReason;
@@ -65,7 +64,7 @@ final class ProblemFixture implements AutoCloseable {
   private final DurableDatabase database = DurableDatabase.create();
 
   Problem oversizedPayload() {
-    String payload = "x".repeat(EnqueueLimits.STANDARD_PAYLOAD_BYTES + 1);
+    String payload = "x".repeat((1 << 20) + 1);
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", payload)));
   }
 

@@ -19,16 +19,15 @@ import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 
 /**
- * Canonical JSON with Jackson 2.
+ * Reads and writes canonical JSON with Jackson 2.
  *
- * <p>Equal values give equal bytes on every JVM, since fingerprints of payloads are kept for good.
- * No value is made up for a field that the bytes do not have. {@link Jackson3Codec} does the same:
- * a change here is a change there, and {@code JsonCodecTest} compares them.
+ * <p>Payload fingerprints are persisted, so equal values must produce equal bytes on every JVM.
+ * Keep this class consistent with {@link Jackson3Codec}; {@code JsonCodecTest} checks both.
  */
 final class Jackson2Codec<T> implements PayloadCodec<T> {
 
-  /** Deepest nesting of values; the default of Jackson 2, and twice that of Jackson 3. */
-  static final int DEPTH = 1000;
+  /** The maximum nesting depth. This is Jackson 2's default; Jackson 3 defaults to 500. */
+  static final int MAX_DEPTH = 1000;
 
   private final Class<T> type;
   private final JsonMapper mapper = mapper();
@@ -39,13 +38,13 @@ final class Jackson2Codec<T> implements PayloadCodec<T> {
 
   private JsonMapper mapper() {
     return JsonMapper.builder(factory())
-        .annotationIntrospector(new Jackson2Fields()) // before those of the modules
+        .annotationIntrospector(new Jackson2Fields()) // must precede module registration
         .findAndAddModules()
         .addModule(module())
-        // One order of properties, with and without modules that find constructors.
+        // Property order must not depend on which modules are installed.
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
         .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
-        .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER) // the JDK's own changed with 19
+        .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER) // Double.toString changed in JDK 19
         .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
         .disable(
             SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
@@ -54,24 +53,25 @@ final class Jackson2Codec<T> implements PayloadCodec<T> {
             DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
             DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .disable(
-            DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, // a newer version wrote them
+            DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, // for forward compatibility
             DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-        .withCoercionConfigDefaults(Jackson2Codec::refuseAll)
-        .withCoercionConfig( // 12 is how a BigDecimal without decimals is written
+        .withCoercionConfigDefaults(Jackson2Codec::disableCoercion)
+        .withCoercionConfig( // a BigDecimal with scale 0 is written as an integer
             BigDecimal.class,
             integers -> integers.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
-        .withCoercionConfig( // an empty text is a URI and a Locale
+        .withCoercionConfig( // the empty string is a valid URI and Locale
             LogicalType.OtherScalar,
-            texts -> texts.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
+            strings ->
+                strings.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
         .build();
   }
 
-  /** The size of payloads is limited at acceptance: an accepted one must be readable. */
+  /** Lifts the parser's size limits so that every payload that was enqueued can be read. */
   private static JsonFactory factory() {
     return JsonFactory.builder()
         .streamReadConstraints(
             StreamReadConstraints.builder()
-                .maxNestingDepth(DEPTH)
+                .maxNestingDepth(MAX_DEPTH)
                 .maxNameLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .maxStringLength(Integer.MAX_VALUE)
@@ -81,11 +81,11 @@ final class Jackson2Codec<T> implements PayloadCodec<T> {
 
   private SimpleModule module() {
     return new SimpleModule("handoff-fence")
-        .setSerializerModifier(new Jackson2Order(new EqualOrder(this::json)))
+        .setSerializerModifier(new Jackson2Order(new CanonicalOrder(this::json)))
         .setDeserializerModifier(new Jackson2Values(this::json));
   }
 
-  private static void refuseAll(MutableCoercionConfig config) {
+  private static void disableCoercion(MutableCoercionConfig config) {
     for (CoercionInputShape shape : CoercionInputShape.values()) {
       config.setCoercion(shape, CoercionAction.Fail);
     }

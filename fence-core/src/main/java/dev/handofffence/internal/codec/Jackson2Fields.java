@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import java.io.Serial;
 
-/** Tells Jackson 2 which fields are {@link OptionalFields}. */
+/** Marks all properties as required, except for {@link OptionalFields}. */
 final class Jackson2Fields extends JacksonAnnotationIntrospector {
 
   @Serial private static final long serialVersionUID = 1L;
@@ -20,10 +20,10 @@ final class Jackson2Fields extends JacksonAnnotationIntrospector {
 
   @Override
   public JsonInclude.Value findPropertyInclusion(Annotated annotated) {
-    JsonInclude.Value stated = super.findPropertyInclusion(annotated);
+    JsonInclude.Value declared = super.findPropertyInclusion(annotated);
     return annotated instanceof AnnotatedMember member && isOptional(member)
-        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(stated)
-        : stated;
+        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
+        : declared;
   }
 
   private static boolean isOptional(AnnotatedMember member) {

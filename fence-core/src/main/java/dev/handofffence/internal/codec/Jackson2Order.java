@@ -17,14 +17,14 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Lets Jackson 2 write sets and maps in {@link EqualOrder}. */
+/** Serializes sets and maps in {@link CanonicalOrder}. */
 final class Jackson2Order extends BeanSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  private final transient EqualOrder order;
+  private final transient CanonicalOrder order;
 
-  Jackson2Order(EqualOrder order) {
+  Jackson2Order(CanonicalOrder order) {
     this.order = order;
   }
 

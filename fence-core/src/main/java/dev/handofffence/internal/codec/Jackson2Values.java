@@ -18,10 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses dates and other small values of the JDK that are written otherwise than they were read.
+ * Rejects dates and other JDK scalars that do not serialize back to the JSON they were read from.
  *
- * <p>Jackson has no setting for these: a field of milliseconds that has become an {@code Instant}
- * would be read as seconds.
+ * <p>Jackson has no setting for this. Without the check, changing a field from epoch milliseconds
+ * to {@code Instant} would silently read stored values as seconds.
  */
 final class Jackson2Values extends BeanDeserializerModifier {
 
@@ -64,7 +64,7 @@ final class Jackson2Values extends BeanDeserializerModifier {
       return new Exact(deserializer, json);
     }
 
-    /** A field with a format of its own is read by that alone. */
+    /** Skips the check for a property with an explicit {@code JsonFormat}. */
     @Override
     public JsonDeserializer<?> createContextual(
         DeserializationContext context, @Nullable BeanProperty property)

@@ -24,7 +24,7 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.LogicalType;
 
-/** Canonical JSON with Jackson 3: the bytes and the rules of {@link Jackson2Codec}. */
+/** Reads and writes canonical JSON with Jackson 3, in the same format as {@link Jackson2Codec}. */
 final class Jackson3Codec<T> implements PayloadCodec<T> {
 
   private final Class<T> type;
@@ -53,7 +53,7 @@ final class Jackson3Codec<T> implements PayloadCodec<T> {
             DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
             DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .withCoercionConfigDefaults(Jackson3Codec::refuseAll)
+        .withCoercionConfigDefaults(Jackson3Codec::disableCoercion)
         .withCoercionConfig(
             BigDecimal.class,
             integers -> integers.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
@@ -67,13 +67,13 @@ final class Jackson3Codec<T> implements PayloadCodec<T> {
     return JsonFactory.builderWithJackson2Defaults()
         .streamReadConstraints(
             StreamReadConstraints.builder()
-                .maxNestingDepth(Jackson2Codec.DEPTH)
+                .maxNestingDepth(Jackson2Codec.MAX_DEPTH)
                 .maxNameLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)
                 .maxStringLength(Integer.MAX_VALUE)
                 .build())
         .streamWriteConstraints(
-            StreamWriteConstraints.builder().maxNestingDepth(Jackson2Codec.DEPTH).build())
+            StreamWriteConstraints.builder().maxNestingDepth(Jackson2Codec.MAX_DEPTH).build())
         .build();
   }
 
@@ -83,11 +83,11 @@ final class Jackson3Codec<T> implements PayloadCodec<T> {
         .forEach(each -> module.addSerializer(each, ToStringSerializer.instance));
     return module
         .addKeySerializer(Locale.class, new LocaleKey())
-        .setSerializerModifier(new Jackson3Order(new EqualOrder(this::json)))
+        .setSerializerModifier(new Jackson3Order(new CanonicalOrder(this::json)))
         .setDeserializerModifier(new Jackson3Values(this::json));
   }
 
-  private static void refuseAll(MutableCoercionConfig config) {
+  private static void disableCoercion(MutableCoercionConfig config) {
     for (CoercionInputShape shape : CoercionInputShape.values()) {
       config.setCoercion(shape, CoercionAction.Fail);
     }

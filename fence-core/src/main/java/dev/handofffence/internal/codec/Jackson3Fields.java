@@ -9,7 +9,7 @@ import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
-/** Tells Jackson 3 which fields are {@link OptionalFields}. */
+/** Marks all properties as required, except for {@link OptionalFields}. */
 final class Jackson3Fields extends JacksonAnnotationIntrospector {
 
   @Serial private static final long serialVersionUID = 1L;
@@ -21,10 +21,10 @@ final class Jackson3Fields extends JacksonAnnotationIntrospector {
 
   @Override
   public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated annotated) {
-    JsonInclude.Value stated = super.findPropertyInclusion(config, annotated);
+    JsonInclude.Value declared = super.findPropertyInclusion(config, annotated);
     return annotated instanceof AnnotatedMember member && isOptional(member)
-        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(stated)
-        : stated;
+        ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
+        : declared;
   }
 
   private static boolean isOptional(AnnotatedMember member) {

@@ -17,14 +17,14 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.StdConverter;
 
-/** Lets Jackson 3 write sets and maps in {@link EqualOrder}. */
+/** Serializes sets and maps in {@link CanonicalOrder}. */
 final class Jackson3Order extends ValueSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  private final transient EqualOrder order;
+  private final transient CanonicalOrder order;
 
-  Jackson3Order(EqualOrder order) {
+  Jackson3Order(CanonicalOrder order) {
     this.order = order;
   }
 

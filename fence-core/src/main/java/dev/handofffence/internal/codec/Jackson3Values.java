@@ -17,10 +17,10 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.type.LogicalType;
 
 /**
- * Refuses dates and other small values of the JDK that are written otherwise than they were read.
+ * Rejects dates and other JDK scalars that do not serialize back to the JSON they were read from.
  *
- * <p>Jackson has no setting for these: a field of milliseconds that has become an {@code Instant}
- * would be read as seconds.
+ * <p>Jackson has no setting for this. Without the check, changing a field from epoch milliseconds
+ * to {@code Instant} would silently read stored values as seconds.
  */
 final class Jackson3Values extends ValueDeserializerModifier {
 
@@ -43,7 +43,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
         : deserializer;
   }
 
-  /** Only for {@code Month}: Jackson 3 reads a number as one. */
+  /** Needed for {@code Month}, which Jackson 3 would otherwise read from a number. */
   @Override
   public ValueDeserializer<?> modifyEnumDeserializer(
       DeserializationConfig config,
@@ -76,7 +76,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
       return new Exact(deserializer, json);
     }
 
-    /** A field with a format of its own is read by that alone. */
+    /** Skips the check for a property with an explicit {@code JsonFormat}. */
     @Override
     public ValueDeserializer<?> createContextual(
         DeserializationContext context, @Nullable BeanProperty property) {

@@ -16,11 +16,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Says which fields may be missing: those of an {@code Optional} type, and those with an annotation
- * {@code Nullable} of any library.
+ * Identifies fields that may be absent: those with an {@code Optional} type or any annotation named
+ * {@code Nullable}.
  *
- * <p>An absent value of them is not written, so that a new optional field leaves the bytes of all
- * earlier values as they were.
+ * <p>Absent values are omitted, so adding an optional field does not change existing fingerprints.
  */
 final class OptionalFields {
 
@@ -33,7 +32,6 @@ final class OptionalFields {
     return TYPES.contains(type) || isNullable(declaration);
   }
 
-  /** Returns a parameter, which Jackson knows only by its place. */
   static Parameter parameter(AnnotatedElement constructor, int index) {
     return ((Executable) constructor).getParameters()[index];
   }

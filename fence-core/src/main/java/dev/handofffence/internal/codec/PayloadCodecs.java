@@ -8,21 +8,21 @@ import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The codecs that come with the library. */
+/** Factories for the built-in codecs. */
 public final class PayloadCodecs {
 
-  /** Format of the codec that has no values. */
+  /** The format name for {@code Void} results. */
   public static final String NONE = "none";
 
-  /** Format of all JSON, whichever Jackson writes it. */
   static final String JSON = "json";
 
   private PayloadCodecs() {}
 
   /**
-   * Returns the codec of a class: texts, bytes and {@code Void} are themselves, the rest is JSON.
+   * Returns the codec for a class. All types except {@code String}, {@code byte[]} and {@code Void}
+   * use JSON.
    */
-  @SuppressWarnings("unchecked") // the codec of a class is that of its values
+  @SuppressWarnings("unchecked") // guarded by the class comparisons
   public static <T> PayloadCodec<T> of(Class<T> type) {
     if (type == String.class) {
       return (PayloadCodec<T>) text();
@@ -32,7 +32,7 @@ public final class PayloadCodecs {
     return json(type);
   }
 
-  /** Returns a codec that reads what an older one has written, and writes nothing. */
+  /** Returns a decode-only codec that converts payloads from another version. */
   public static <O, P> PayloadCodec<P> upgraded(PayloadCodec<O> old, Function<O, P> upgrade) {
     return new PayloadCodec<>() {
       @Override
@@ -42,7 +42,7 @@ public final class PayloadCodecs {
 
       @Override
       public byte[] encode(P value) {
-        throw new UnsupportedOperationException("An older version is only read");
+        throw new UnsupportedOperationException("An upgrade codec can only decode");
       }
 
       @Override
@@ -53,26 +53,17 @@ public final class PayloadCodecs {
   }
 
   /**
-   * Returns a codec that writes canonical JSON with the application's Jackson: 3, or else 2. Both
-   * write the same bytes.
+   * Returns a canonical JSON codec, using Jackson 3 if available and Jackson 2 otherwise. Both
+   * produce the same bytes.
    *
-   * <p>Equal values give equal bytes, sets and maps in any order included. A record may change
-   * while its payloads wait:
+   * <p>If a record changes while jobs are queued, unknown fields are ignored, missing fields are
+   * rejected unless they are {@link OptionalFields}, and values are never coerced to another type.
+   * For other classes, these rules apply to constructor parameters; missing setter properties keep
+   * their initial values.
    *
-   * <ul>
-   *   <li>A field that the type no longer has is ignored.
-   *   <li>A field that the bytes do not have is absent when it is an {@code Optional} or has an
-   *       annotation {@code @Nullable}. Any other is refused, and never becomes zero, false or
-   *       null.
-   *   <li>A value that does not fit the type of its field is refused, and never converted.
-   * </ul>
-   *
-   * <p>In other classes than records this holds for the parameters of their constructor. Fields
-   * that Jackson sets afterwards keep the value that the constructor gave them.
-   *
-   * @throws IllegalStateException when the application has no Jackson
+   * @throws IllegalStateException if Jackson is not available
    */
-  @SuppressWarnings("unchecked") // T is Void there
+  @SuppressWarnings("unchecked") // guarded by the class comparison
   public static <T> PayloadCodec<T> json(Class<T> type) {
     if (type == Void.class) {
       return (PayloadCodec<T>) none();
@@ -82,9 +73,8 @@ public final class PayloadCodecs {
       return new Jackson2Codec<>(type);
     }
     throw new IllegalStateException(
-        "JSON needs Jackson: add tools.jackson.core:jackson-databind or"
-            + " com.fasterxml.jackson.core:jackson-databind to the application, or use a"
-            + " PayloadCodec of your own");
+        "JSON payloads require Jackson. Add tools.jackson.core:jackson-databind or"
+            + " com.fasterxml.jackson.core:jackson-databind, or supply a custom PayloadCodec.");
   }
 
   private static boolean isPresent(String className) {
@@ -96,25 +86,21 @@ public final class PayloadCodecs {
     }
   }
 
-  /** Refuses the JSON text {@code null}, which no payload and no result is. */
   static <T> T notNull(@Nullable T value) {
     if (value == null) {
-      throw new IllegalArgumentException("The JSON text is null");
+      throw new IllegalArgumentException("A JSON payload or result must not be null");
     }
     return value;
   }
 
-  /** {@return a codec for UTF-8 text; malformed bytes are refused} */
   public static PayloadCodec<String> text() {
     return TextCodec.INSTANCE;
   }
 
-  /** {@return a codec that keeps bytes as they are} */
   public static PayloadCodec<byte[]> bytes() {
     return BytesCodec.INSTANCE;
   }
 
-  /** {@return the codec of a contract whose effect has no result} */
   public static PayloadCodec<Void> none() {
     return NoneCodec.INSTANCE;
   }
@@ -134,7 +120,7 @@ public final class PayloadCodecs {
 
     @Override
     public Void decode(byte[] bytes) {
-      throw new IllegalStateException("There is no value of the format none");
+      throw new IllegalStateException("A Void result cannot be decoded");
     }
   }
 
@@ -146,7 +132,10 @@ public final class PayloadCodecs {
       return "text";
     }
 
-    /** Strings replace malformed characters, which the way back shows; a coder is far slower. */
+    /**
+     * Detects malformed input by decoding the result, which is faster than a {@code
+     * CharsetEncoder}.
+     */
     @Override
     public byte[] encode(String value) throws CharacterCodingException {
       byte[] bytes = value.getBytes(StandardCharsets.UTF_8);

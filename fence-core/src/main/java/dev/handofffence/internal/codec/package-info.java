@@ -1,4 +1,4 @@
-/** How payloads and results become bytes. */
+/** The built-in payload and result codecs. */
 @NullMarked
 package dev.handofffence.internal.codec;
 

@@ -17,7 +17,8 @@ public final class OwnTransaction {
     return AutocommitConnection.with(source, operation, connection -> run(connection, statements));
   }
 
-  private static <T> T run(Connection connection, SqlFunction<T> statements) throws SQLException {
+  /** Runs a transaction on an autocommit connection, without checking its isolation level. */
+  public static <T> T run(Connection connection, SqlFunction<T> statements) throws SQLException {
     connection.setAutoCommit(false);
     try {
       T result = statements.apply(connection);

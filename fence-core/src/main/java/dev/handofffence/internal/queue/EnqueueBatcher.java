@@ -21,81 +21,82 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets requests that come at the same time share a transaction: eight together cost the server and
- * the process a fifth of what they cost one by one. Thread-safe, and starts no thread.
+ * Combines concurrent single-job requests into one transaction (group commit). Thread-safe; starts
+ * no threads.
  *
- * <p>The first request of a group leads it: it waits until the group before has been answered, and
- * sends all that have joined meanwhile. Callers that were answered just now often have another
- * request, so the leader gives them a moment, a part of what the last trip took. When the trip of a
- * group fails, each of its requests is sent again alone.
+ * <p>The first caller in a batch is its leader. The leader waits for the previous batch, lingers
+ * briefly because that batch's callers often enqueue again, and then sends all requests collected
+ * so far. If the batch fails, each caller retries its own request.
  */
 final class EnqueueBatcher {
 
   private static final Logger LOG = LoggerFactory.getLogger(EnqueueBatcher.class);
 
-  private static final int MOST_REQUESTS = 100;
+  /** The maximum wait for the previous batch; far longer than a typical round trip. */
+  static final Duration MAX_WAIT = Duration.ofMillis(100);
 
-  /** The part of a trip's length that the next group waits for callers to come again. */
-  private static final int SHARE_OF_TRIP = 4;
+  private static final int MAX_REQUESTS = 100;
 
-  /** Requests that wait longer for the trip of their group are sent again alone. */
-  private static final int PATIENCES_OF_A_TRIP = 100;
+  /** The linger time is the duration of the previous batch divided by this value. */
+  private static final int LINGER_DIVISOR = 4;
 
-  private final Function<List<NewWork>, Map<UUID, OperationResult<Enqueued>>> together;
-  private final Function<NewWork, OperationResult<Enqueued>> alone;
-  private final long patienceNanos;
+  /** Callers retry individually after this multiple of the maximum wait. */
+  private static final int RESULT_TIMEOUT_FACTOR = 100;
 
-  private @Nullable Group gathering;
+  private final Function<List<NewWork>, Map<UUID, OperationResult<Enqueued>>> sendBatch;
+  private final Function<NewWork, OperationResult<Enqueued>> sendSingle;
+  private final long maxWaitNanos;
+
+  private @Nullable Batch openBatch;
   private Future<?> latest = CompletableFuture.completedFuture(null);
 
-  /** Callers that were answered by the latest trip or waited for its end. */
-  private int callers;
+  /** The number of callers that were in the previous batch or waiting for it. */
+  private int expectedCallers;
 
-  private long callersComeUntil = System.nanoTime();
+  private long lingerDeadline = System.nanoTime();
 
   /**
-   * Keeps the ways to send.
+   * Creates a batcher.
    *
-   * @param together sends requests in transactions that do not wait for the locks of others
-   * @param alone sends one request, which waits as long as it has to
-   * @param patience how long a group waits for the one before: a connection that hangs holds up no
-   *     other group
+   * @param sendBatch sends a batch with a short lock timeout
+   * @param sendSingle sends one request with the session's lock timeout
+   * @param maxWait the maximum wait for the previous batch, whose connection may be unresponsive
    */
   EnqueueBatcher(
-      Function<List<NewWork>, Map<UUID, OperationResult<Enqueued>>> together,
-      Function<NewWork, OperationResult<Enqueued>> alone,
-      Duration patience) {
-    this.together = together;
-    this.alone = alone;
-    this.patienceNanos = patience.toNanos();
+      Function<List<NewWork>, Map<UUID, OperationResult<Enqueued>>> sendBatch,
+      Function<NewWork, OperationResult<Enqueued>> sendSingle,
+      Duration maxWait) {
+    this.sendBatch = sendBatch;
+    this.sendSingle = sendSingle;
+    this.maxWaitNanos = maxWait.toNanos();
   }
 
-  OperationResult<Enqueued> accept(NewWork work) {
-    Group group = join(work);
-    if (group.leader.equals(work.id())) {
-      lead(group);
+  OperationResult<Enqueued> enqueue(NewWork work) {
+    Batch batch = join(work);
+    if (batch.leader.equals(work.id())) {
+      lead(batch);
     }
     try {
-      return Objects.requireNonNull(answers(group).get(work.id()));
+      return Objects.requireNonNull(awaitResults(batch).get(work.id()));
     } catch (ExecutionException e) {
-      return afterFailure(group, work, Objects.requireNonNull(e.getCause()));
+      return retrySingle(batch, work, Objects.requireNonNull(e.getCause()));
     } catch (TimeoutException e) {
-      return afterFailure(
-          group,
+      return retrySingle(
+          batch,
           work,
-          new FenceException(Problem.STORE_UNAVAILABLE, "a connection does not answer", e));
+          new FenceException(Problem.STORE_UNAVAILABLE, "timed out waiting for the database", e));
     }
   }
 
-  /** Waits for the trip of a group, but not for ever: its connection may have died unseen. */
-  private Map<UUID, OperationResult<Enqueued>> answers(Group group)
+  /** Waits uninterruptibly, with a timeout in case the leader's connection has failed silently. */
+  private Map<UUID, OperationResult<Enqueued>> awaitResults(Batch batch)
       throws ExecutionException, TimeoutException {
-    long until = System.nanoTime() + PATIENCES_OF_A_TRIP * patienceNanos;
+    long deadline = System.nanoTime() + RESULT_TIMEOUT_FACTOR * maxWaitNanos;
     boolean interrupted = false;
     try {
       while (true) {
         try {
-          return group.results.get(until - System.nanoTime(), NANOSECONDS);
+          return batch.results.get(deadline - System.nanoTime(), NANOSECONDS);
         } catch (InterruptedException e) {
           interrupted = true;
         }
@@ -107,101 +108,100 @@ final class EnqueueBatcher {
     }
   }
 
-  private synchronized Group join(NewWork work) {
-    Group group = gathering;
-    if (group == null || group.works.size() == MOST_REQUESTS) {
-      group = new Group(work, latest);
-      gathering = group;
-      latest = group.results;
+  private synchronized Batch join(NewWork work) {
+    Batch batch = openBatch;
+    if (batch == null || batch.jobs.size() == MAX_REQUESTS) {
+      batch = new Batch(work, latest);
+      openBatch = batch;
+      latest = batch.results;
     } else {
-      group.works.add(work);
+      batch.jobs.add(work);
     }
-    if (group.works.size() == callers) {
-      group.isWhole.complete(true);
+    if (batch.jobs.size() == expectedCallers) {
+      batch.full.complete(true);
     }
-    return group;
+    return batch;
   }
 
-  private synchronized void close(Group group) {
-    if (gathering == group) {
-      gathering = null;
+  private synchronized void close(Batch batch) {
+    if (openBatch == batch) {
+      openBatch = null;
     }
   }
 
-  /** An interrupt ends the wait and not the acceptance. */
+  /** An interrupt stops the wait, but the request is still sent. */
   private static void await(Future<?> event, long nanos) {
     try {
       event.get(nanos, NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("Goes on without waiting any longer", e);
+      LOG.debug("Sending the batch without waiting further", e);
     }
   }
 
-  private void awaitCallers(Group group) {
-    long left;
+  private void awaitCallers(Batch batch) {
+    long remaining;
     synchronized (this) {
-      left = group.works.size() >= callers ? 0 : callersComeUntil - System.nanoTime();
+      remaining = batch.jobs.size() >= expectedCallers ? 0 : lingerDeadline - System.nanoTime();
     }
-    if (left > 0) {
-      await(group.isWhole, left);
+    if (remaining > 0) {
+      await(batch.full, remaining);
     }
   }
 
-  /** An exception is the group's answer: the others wait for this one caller. */
-  private void lead(Group group) {
+  /** Sends the batch. Always completes its future, because other callers are waiting for it. */
+  private void lead(Batch batch) {
     try {
-      await(group.before, patienceNanos);
-      awaitCallers(group);
-      close(group);
+      await(batch.previous, maxWaitNanos);
+      awaitCallers(batch);
+      close(batch);
       long startedAt = System.nanoTime();
-      Map<UUID, OperationResult<Enqueued>> results = together.apply(group.works);
-      expectCallers(group, startedAt);
-      group.results.complete(results);
+      Map<UUID, OperationResult<Enqueued>> results = sendBatch.apply(batch.jobs);
+      expectCallers(batch, startedAt);
+      batch.results.complete(results);
     } catch (RuntimeException | Error e) {
-      close(group);
-      group.results.completeExceptionally(e);
+      close(batch);
+      batch.results.completeExceptionally(e);
     }
   }
 
-  private synchronized void expectCallers(Group answered, long startedAt) {
+  private synchronized void expectCallers(Batch completed, long startedAt) {
     long now = System.nanoTime();
-    callers = answered.works.size() + (gathering == null ? 0 : gathering.works.size());
-    callersComeUntil = now + (now - startedAt) / SHARE_OF_TRIP;
+    expectedCallers = completed.jobs.size() + (openBatch == null ? 0 : openBatch.jobs.size());
+    lingerDeadline = now + (now - startedAt) / LINGER_DIVISOR;
   }
 
   /**
-   * Sends a request again alone. When the connection of its group was lost, the group may have been
-   * accepted: then the same id is found, but a refusal is no answer.
+   * Retries one request. After a connection failure the batch may have committed, so a rejected
+   * retry does not prove that the job is absent. In that case, the original failure is thrown.
    */
-  private OperationResult<Enqueued> afterFailure(Group group, NewWork work, Throwable failure) {
-    if (!(failure instanceof FenceException lost)) {
-      return alone.apply(work);
+  private OperationResult<Enqueued> retrySingle(Batch batch, NewWork work, Throwable failure) {
+    if (!(failure instanceof FenceException unavailable)) {
+      return sendSingle.apply(work);
     }
-    if (group.works.size() > 1) {
-      OperationResult<Enqueued> result = alone.apply(work);
+    if (batch.jobs.size() > 1) {
+      OperationResult<Enqueued> result = sendSingle.apply(work);
       if (result.isSuccess()) {
         return result;
       }
     }
-    throw lost;
+    throw unavailable;
   }
 
-  /** Requests that are sent together. */
-  private static final class Group {
+  private static final class Batch {
 
     private final UUID leader;
-    private final Future<?> before;
-    private final List<NewWork> works = new ArrayList<>();
-    private final CompletableFuture<Boolean> isWhole = new CompletableFuture<>();
+    private final Future<?> previous;
+    private final List<NewWork> jobs = new ArrayList<>();
+    private final CompletableFuture<Boolean> full = new CompletableFuture<>();
     private final CompletableFuture<Map<UUID, OperationResult<Enqueued>>> results =
         new CompletableFuture<>();
 
-    Group(NewWork first, Future<?> before) {
+    Batch(NewWork first, Future<?> previous) {
       this.leader = first.id();
-      this.before = before;
-      works.add(first);
+      this.previous = previous;
+      jobs.add(first);
     }
   }
 }

@@ -4,9 +4,8 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.CallersTransaction;
-import dev.handofffence.internal.queue.EnqueueSql.Trip;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -22,123 +21,116 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts one batch. Usually that is one round trip. When some requests were not written, a second
- * trip reads why, and a third one writes those that are the first of their scope or contract.
+ * Enqueues one batch, usually in one round trip. If some jobs are not inserted, a second round trip
+ * determines why, and a third inserts those whose scope or contract row was missing.
  */
 final class EnqueueCall {
 
-  /**
-   * The order in which scopes and idempotency keys are taken: two batches with the same keys cannot
-   * deadlock.
-   */
+  /** A consistent insert order prevents deadlocks between batches with overlapping keys. */
   private static final Comparator<NewWork> ORDER =
       Comparator.comparingLong(NewWork::scopeKey)
           .thenComparing(work -> work.request().key())
           .thenComparing(work -> work.contract().name());
 
-  /** A request that is undecided after these has lost a race with retention each time. */
-  private static final int MOST_ROUNDS = 3;
+  /** Limits retries when retention deletes a conflicting job between two round trips. */
+  private static final int MAX_ROUNDS = 3;
 
-  /** Undefined table and undefined schema: all tables of the statements are the store's own. */
+  /** The SQLSTATEs undefined_table and invalid_schema_name. */
   private static final Set<String> NO_SCHEMA = Set.of("42P01", "3F000");
 
   private final StoreIdentity store;
   private final EnqueueSql sql;
   private final Map<UUID, OperationResult<Enqueued>> results = new HashMap<>();
 
-  private List<NewWork> undecided;
+  private List<NewWork> pending;
 
-  EnqueueCall(StoreIdentity store, EnqueueSql sql, List<NewWork> works) {
+  EnqueueCall(StoreIdentity store, EnqueueSql sql, List<NewWork> jobs) {
     this.store = store;
     this.sql = sql;
-    this.undecided = works.stream().sorted(ORDER).toList();
+    this.pending = jobs.stream().sorted(ORDER).toList();
   }
 
-  /** Returns the result of each request by the id that was made for it. */
+  /** Returns each request's result, keyed by {@link NewWork#id}. */
   Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
     try {
-      Trip accept = sql.accept;
-      for (int round = 0; round < MOST_ROUNDS && !undecided.isEmpty(); round++) {
-        accept(send(connection, accept).get(0).get(0));
-        if (!undecided.isEmpty()) {
-          explain(send(connection, sql.explain));
+      for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
+        UUID[] inserted =
+            sql.insert(connection, store, pending, round > 0).get(EnqueueSql.INSERTED_IDS);
+        recordInserted(inserted);
+        if (!pending.isEmpty()) {
+          resolve(sql.diagnose(connection, store, pending));
         }
-        accept = sql.enqueueFirst;
       }
-      refuseAll(Problem.COMMAND_IN_PROGRESS);
+      rejectAll(Problem.COMMAND_IN_PROGRESS);
     } catch (SQLException e) {
       if (!NO_SCHEMA.contains(String.valueOf(e.getSQLState()))) {
         throw e;
       }
-      refuseAll(Problem.SCHEMA_MISSING);
+      rejectAll(Problem.SCHEMA_MISSING);
     }
     return results;
   }
 
-  private List<Rows> send(Connection connection, Trip trip) throws SQLException {
-    return sql.send(connection, trip, trip.bind(store, undecided));
-  }
-
-  private void accept(Row answer) {
-    UUID[] accepted = answer.get(EnqueueSql.ACCEPTED);
-    if (accepted == null) {
-      undecided.forEach(work -> accept(work.id()));
+  private void recordInserted(UUID @Nullable [] inserted) {
+    if (inserted == null) {
+      pending.forEach(work -> succeed(work.id()));
     } else {
-      List.of(accepted).forEach(this::accept);
+      List.of(inserted).forEach(this::succeed);
     }
-    keepUndecided();
+    removeResolved();
   }
 
-  /** Judges in the order of protocol section 6. */
-  private void explain(List<Rows> found) {
-    String isolation = found.get(0).get(0).get(EnqueueSql.ISOLATION);
+  /** Evaluates the checks in the order of protocol section 6. */
+  private void resolve(Results found) {
+    String isolation = found.of(EnqueueSql.READ_ISOLATION).single().get(EnqueueSql.ISOLATION);
     if (!isolation.equals("read committed")) {
-      throw CallersTransaction.required("isolation level " + isolation);
+      throw CallersTransaction.required("the transaction has isolation level " + isolation);
     }
-    StoreCheck.problem(StoreSql.store(found.get(1)), store)
-        .ifPresentOrElse(this::refuseAll, () -> found.get(2).forEach(this::explain));
-    keepUndecided();
+    StoreCheck.problem(StoreSql.store(found.of(StoreSql.READ)), store)
+        .ifPresentOrElse(
+            this::rejectAll, () -> found.of(EnqueueSql.DIAGNOSE).forEach(this::resolve));
+    removeResolved();
   }
 
   /**
-   * A request with two new keys stays undecided: its scope or its contract has no row yet. The own
-   * id is found when an earlier trip has committed and its answer was lost.
+   * A request stays pending if only its scope or contract row is missing. Finding the request's own
+   * ID means that an earlier insert committed but its response was lost.
    */
-  private void explain(Row request) {
+  private void resolve(Row request) {
     UUID id = request.get(RequestTable.WORK_ID.field());
-    UUID known = request.get(EnqueueSql.KNOWN_ID);
-    if (id.equals(known)) {
-      accept(id);
+    UUID existingId = request.get(EnqueueSql.EXISTING_ID);
+    if (id.equals(existingId)) {
+      succeed(id);
     } else if (isTrue(request.get(EnqueueSql.IS_DISABLED))) {
-      refuse(id, Problem.SCOPE_DISABLED);
-    } else if (isTrue(request.get(EnqueueSql.IS_REPEATED))) {
+      reject(id, Problem.SCOPE_DISABLED);
+    } else if (isTrue(request.get(EnqueueSql.IS_DUPLICATE))) {
       WorkState state = WorkState.valueOf(request.get(EnqueueSql.STATE).toUpperCase(Locale.ROOT));
-      results.put(id, OperationResult.success(new Enqueued(known, true, state)));
-    } else if (known != null) {
-      refuse(id, Problem.IDEMPOTENCY_CONFLICT);
-    } else if (isTrue(request.get(EnqueueSql.IS_LATE))) {
-      refuse(id, Problem.DEADLINE_PASSED);
+      results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));
+    } else if (existingId != null) {
+      reject(id, Problem.IDEMPOTENCY_CONFLICT);
+    } else if (isTrue(request.get(EnqueueSql.DEADLINE_PASSED))) {
+      reject(id, Problem.DEADLINE_PASSED);
     }
   }
 
-  /** Null counts as false: the scope has no row, or the request has no deadline. */
+  /** The value is null if the scope, the existing job or the deadline is absent. */
   private static boolean isTrue(@Nullable Boolean value) {
     return Boolean.TRUE.equals(value);
   }
 
-  private void accept(UUID id) {
+  private void succeed(UUID id) {
     results.put(id, OperationResult.success(new Enqueued(id, false, WorkState.READY)));
   }
 
-  private void refuse(UUID id, Problem problem) {
+  private void reject(UUID id, Problem problem) {
     results.put(id, OperationResult.failure(problem));
   }
 
-  private void refuseAll(Problem problem) {
-    undecided.forEach(work -> refuse(work.id(), problem));
+  private void rejectAll(Problem problem) {
+    pending.forEach(work -> reject(work.id(), problem));
   }
 
-  private void keepUndecided() {
-    undecided = undecided.stream().filter(work -> !results.containsKey(work.id())).toList();
+  private void removeResolved() {
+    pending = pending.stream().filter(work -> !results.containsKey(work.id())).toList();
   }
 }

@@ -5,14 +5,18 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Conditions.inArray;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static dev.handofffence.internal.sql.SessionSettings.lockShared;
 import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
+import static dev.handofffence.internal.sql.Times.ofMicros;
+import static dev.handofffence.internal.sql.Times.plusMicros;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -28,8 +32,10 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -37,90 +43,61 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Record1;
-import org.jooq.Select;
 import org.jooq.Table;
-import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The round trips of an acceptance (protocol section 4). The first statement of each locks the
- * epoch and the scopes, and the later ones rely on these locks.
+ * The statements that enqueue jobs (protocol section 4). Each round trip first acquires shared
+ * locks on the epoch and the scopes.
  */
 final class EnqueueSql {
 
-  /** A script with the columns of the requests that it needs. */
-  record Trip(Script script, List<ArrayColumn<NewWork, ?>> columns) {
-
-    /**
-     * Binds the values.
-     *
-     * @param works at least one, in the order in which they are written
-     */
-    Binds bind(StoreIdentity store, List<NewWork> works) {
-      Binds binds =
-          StoreSql.bind(new Binds(), store)
-              .set("scopes", distinct(works, NewWork::scopeKey))
-              .set("contracts", distinct(works, work -> work.contract().key()))
-              .set("requests", works.size());
-      columns.forEach(column -> column.bind(binds, works));
-      return binds;
-    }
-
-    private static Long[] distinct(List<NewWork> works, Function<NewWork, Long> key) {
-      return works.stream().map(key).distinct().sorted().toArray(Long[]::new);
-    }
-  }
-
-  private static final String BY_KEY = "by_key";
-
-  /** Keeps the caller's scope setting from the first statement of a trip to the last. */
+  /** Saves the caller's scope setting for the duration of a round trip. */
   private static final String CALLERS_SCOPES = "durable.callers_scopes";
 
   private static final Param<Long[]> SCOPES = param("scopes", SQLDataType.BIGINT.array());
   private static final Param<Long[]> CONTRACTS = param("contracts", SQLDataType.BIGINT.array());
+  private static final Param<Integer> REQUEST_COUNT = param("requests", SQLDataType.INTEGER);
 
-  /** With any other level a statement judges facts that are older than its locks. */
+  private static final Table<?> EXISTING = existingJob();
+
+  /** At higher isolation levels, a statement's snapshot could predate the locks. */
   private static final Condition READ_COMMITTED =
       setting("transaction_isolation").eq(inline("read committed"));
 
-  /** The ids of the Works that were written; null when that is all of the trip. */
-  static final Field<UUID[]> ACCEPTED =
+  /** The IDs of the inserted jobs, or null if all jobs were inserted. */
+  static final Field<UUID[]> INSERTED_IDS =
       field(
               "case when count(*) < {0} then coalesce(array_agg(work_id), '{}') end",
-              SQLDataType.UUID.array(), param("requests", SQLDataType.INTEGER))
-          .as("accepted");
+              SQLDataType.UUID.array(), REQUEST_COUNT)
+          .as("inserted_ids");
 
   static final Field<String> ISOLATION = setting("transaction_isolation").as("isolation");
-  static final Field<Boolean> IS_DISABLED = field(name("used", "is_disabled"), SQLDataType.BOOLEAN);
+  static final Field<Boolean> IS_DISABLED =
+      field(
+              select(field(SCOPE.DISABLED_AT.isNotNull()))
+                  .from(SCOPE)
+                  .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field())))
+          .as("is_disabled");
 
-  /** The Work that has the command id or the idempotency key of a request. */
-  static final Field<UUID> KNOWN_ID = known(BY_KEY, WORK.WORK_ID).as("known_id");
+  /** The ID of the job with the same scope, contract name and key. */
+  static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
+
+  static final Field<Boolean> IS_DUPLICATE =
+      field(column(EXISTING, WORK.FINGERPRINT).eq(RequestTable.FINGERPRINT.field()))
+          .as("is_duplicate");
 
   /**
-   * The idempotency key belongs to a Work that was accepted with the same content, and the command
-   * id to the same one or to none: a client that makes a new command id for each try is answered
-   * with the first Work.
-   */
-  static final Field<Boolean> IS_REPEATED =
-      field(known(BY_KEY, WORK.FINGERPRINT).eq(RequestTable.FINGERPRINT.field())).as("is_repeated");
-
-  /**
-   * State of the Work that has the idempotency key, as the view work_state tells it. The view looks
-   * for the row of work once more, and a plan that was made for small tables reads all Work of the
-   * scope for that.
+   * The existing job's state. This repeats the logic of the {@code work_state} view, whose extra
+   * lookup could scan the whole scope under a plan cached for small tables.
    */
   static final Field<String> STATE =
       coalesce(
@@ -130,148 +107,125 @@ final class EnqueueSql {
                               .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB)))
                       .from(DISPATCH)
                       .where(DISPATCH.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
-                      .and(DISPATCH.WORK_ID.eq(known(BY_KEY, WORK.WORK_ID)))),
-              known(BY_KEY, WORK.FINAL_STATE).cast(SQLDataType.CLOB),
+                      .and(DISPATCH.WORK_ID.eq(column(EXISTING, WORK.WORK_ID)))),
+              column(EXISTING, WORK.FINAL_STATE).cast(SQLDataType.CLOB),
               inline("succeeded"))
-          .as("known_state");
+          .as("existing_state");
 
-  static final Field<Boolean> IS_LATE =
-      field(RequestTable.DEADLINE.field().le(clock())).as("is_late");
+  static final Field<Boolean> DEADLINE_PASSED =
+      field(RequestTable.DEADLINE.field().le(clock())).as("deadline_passed");
 
-  private static final Statement SAVEPOINT = Statement.ofText("SAVEPOINT durable_enqueue");
-  private static final Statement RELEASE = Statement.ofText("RELEASE SAVEPOINT durable_enqueue");
-  private static final Script UNDO =
-      Script.of(Statement.ofText("ROLLBACK TO SAVEPOINT durable_enqueue"), RELEASE);
+  private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue");
 
-  private static final Statement RESTORE_CALLERS =
+  private static final Statement RESTORE_SCOPES =
       Statement.of(
           select(setLocally(StoreSql.SCOPES, ownSetting(CALLERS_SCOPES))).where(READ_COMMITTED));
 
-  private static final Script FLUSH_COMMIT =
-      Script.of(Statement.of(select(StoreSql.flushesCommit(true))));
+  private static final Statement INSERT_SCOPES = insertScopes();
+  private static final Statement INSERT_CONTRACTS = insertContracts();
+  private static final Statement INSERT_JOBS = insertJobs();
+  static final Statement READ_ISOLATION = Statement.ofRows(select(ISOLATION));
+  static final Statement DIAGNOSE = diagnosis();
 
-  private static final Statement USE_SCOPES = useScopes();
-  private static final Statement USE_CONTRACTS = useContracts();
-  private static final Statement ACCEPT = accept();
-  private static final Statement READ_ISOLATION = Statement.ofRows(select(ISOLATION));
-  private static final Statement EXPLAIN = explain();
-
-  private static final Map<Boolean, EnqueueSql> OWN =
-      byWaking(List.of(enterOwn()), List.of(), null);
+  /** For a transaction that the library starts. */
+  static final EnqueueSql OWN = new EnqueueSql(ownPreamble(), false);
 
   /**
-   * Requests of several callers: one of them must not hold up the others. The timeout is longer
-   * than a trip holds its locks.
+   * For a batch from several callers. Fails with 55P03 rather than let one request block the rest.
    */
-  private static final Map<Boolean, EnqueueSql> SHARED =
-      byWaking(List.of(enterOwn(setLocally("lock_timeout", inline("20ms")))), List.of(), null);
+  static final EnqueueSql SHARED =
+      new EnqueueSql(ownPreamble(setLocally("lock_timeout", inline("20ms"))), false);
 
-  private static final Map<Boolean, EnqueueSql> CALLERS =
-      byWaking(
-          List.of(
-              SAVEPOINT, enter(List.of(setLocally(CALLERS_SCOPES, ownSetting(StoreSql.SCOPES))))),
-          List.of(RESTORE_CALLERS, RELEASE),
-          UNDO);
+  /** For the caller's transaction. Uses a savepoint and restores the caller's scope setting. */
+  static final EnqueueSql JOINED =
+      new EnqueueSql(
+          preamble(List.of(setLocally(CALLERS_SCOPES, ownSetting(StoreSql.SCOPES)))), true);
 
-  /** Writes what can be written, and answers which were accepted. */
-  final Trip accept;
+  private final Statement preamble;
+  private final boolean joined;
+  private final Script insertDue;
+  private final Script insertDelayed;
+  private final Script insertFirstDue;
+  private final Script insertFirstDelayed;
+  private final Script diagnose;
 
-  /** Does the same after it has written the rows of scopes and contracts that are missing. */
-  final Trip enqueueFirst;
-
-  /** Reads the isolation level, the store, and for each request what stands in its way. */
-  final Trip explain;
-
-  private final @Nullable Script undo;
-
-  private EnqueueSql(
-      List<Statement> enter, List<Statement> wake, List<Statement> leave, @Nullable Script undo) {
-    this.undo = undo;
-    this.accept =
-        new Trip(script(List.of(enter, List.of(ACCEPT), wake, leave)), RequestTable.WORKS);
-    this.enqueueFirst =
-        new Trip(
-            script(List.of(enter, List.of(USE_SCOPES, USE_CONTRACTS, ACCEPT), wake, leave)),
-            RequestTable.ALL);
-    this.explain =
-        new Trip(
-            script(List.of(enter, List.of(READ_ISOLATION, StoreSql.READ, EXPLAIN), leave)),
-            RequestTable.IDENTITIES);
-  }
-
-  private static Map<Boolean, EnqueueSql> byWaking(
-      List<Statement> enter, List<Statement> leave, @Nullable Script undo) {
-    return Map.of(
-        true, new EnqueueSql(enter, List.of(WakeSql.NOTIFY_IF_IDLE), leave, undo),
-        false, new EnqueueSql(enter, List.of(), leave, undo));
+  private EnqueueSql(Statement preamble, boolean joined) {
+    this.preamble = preamble;
+    this.joined = joined;
+    insertDue = script(INSERT_JOBS, WakeSql.NOTIFY_IF_IDLE);
+    insertDelayed = script(INSERT_JOBS);
+    insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS, WakeSql.NOTIFY_IF_IDLE);
+    insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS);
+    diagnose = script(READ_ISOLATION, StoreSql.READ, DIAGNOSE);
   }
 
   /**
-   * Returns trips each of which is a transaction of the library's.
+   * Inserts the eligible jobs in list order and returns a row with {@link #INSERTED_IDS}.
    *
-   * @param wakes whether idle workers are notified
+   * @param firstUse whether to insert missing scope and contract rows first
    */
-  static EnqueueSql inOwnTransactions(boolean wakes) {
-    return Objects.requireNonNull(OWN.get(wakes));
+  Row insert(Connection connection, StoreIdentity store, List<NewWork> jobs, boolean firstUse)
+      throws SQLException {
+    boolean due = jobs.stream().anyMatch(job -> job.request().delay().isZero());
+    Results results =
+        firstUse
+            ? send(
+                connection,
+                due ? insertFirstDue : insertFirstDelayed,
+                bind(store, jobs, RequestTable.ALL))
+            : send(
+                connection, due ? insertDue : insertDelayed, bind(store, jobs, RequestTable.JOBS));
+    return results.of(INSERT_JOBS).single();
   }
 
-  /**
-   * Returns the same trips for requests that come from several callers: they fail with 55P03 where
-   * they would have to wait for a lock.
-   *
-   * @param wakes whether idle workers are notified
-   */
-  static EnqueueSql inSharedTransactions(boolean wakes) {
-    return Objects.requireNonNull(SHARED.get(wakes));
+  /** Reads the isolation level, the store row and the reason each job was not inserted. */
+  Results diagnose(Connection connection, StoreIdentity store, List<NewWork> jobs)
+      throws SQLException {
+    return send(connection, diagnose, bind(store, jobs, RequestTable.IDENTITIES));
   }
 
-  /**
-   * Returns trips that are a part of the caller's transaction, and put its scope setting back.
-   *
-   * @param wakes whether idle workers are notified
-   */
-  static EnqueueSql inCallersTransaction(boolean wakes) {
-    return Objects.requireNonNull(CALLERS.get(wakes));
-  }
-
-  /** Sends a trip. A failure takes back what the trip did in the caller's transaction. */
-  List<Rows> send(Connection connection, Trip trip, Binds binds) throws SQLException {
+  private Results send(Connection connection, Script script, Binds binds) throws SQLException {
     try {
-      return new RoundTrip().add(trip.script(), binds).executePrepared(connection);
+      return new RoundTrip().add(script, binds).executePrepared(connection);
     } catch (SQLException failure) {
-      if (undo != null) {
-        undo(connection, undo, failure);
+      if (joined) {
+        SAVEPOINT.undo(connection, failure);
       }
       throw failure;
     }
   }
 
-  /** Lets the commit of a transaction of the library's wait until it cannot be lost. */
-  static void flushCommit(Connection connection) throws SQLException {
-    new RoundTrip().add(FLUSH_COMMIT, new Binds()).send(connection, null);
+  private static Binds bind(
+      StoreIdentity store, List<NewWork> jobs, List<ArrayColumn<NewWork, ?>> columns) {
+    Binds binds =
+        StoreSql.bind(new Binds(), store)
+            .set(SCOPES, sortedKeys(jobs, NewWork::scopeKey))
+            .set(CONTRACTS, sortedKeys(jobs, job -> job.contract().key()))
+            .set(REQUEST_COUNT, jobs.size());
+    columns.forEach(column -> column.bind(binds, jobs));
+    return binds;
   }
 
-  private static void undo(Connection connection, Script undo, SQLException failure) {
-    try {
-      new RoundTrip().add(undo, new Binds()).send(connection, null);
-    } catch (SQLException e) {
-      failure.addSuppressed(e);
-    }
+  private static Long[] sortedKeys(List<NewWork> jobs, Function<NewWork, Long> key) {
+    return jobs.stream().map(key).distinct().sorted().toArray(Long[]::new);
   }
 
-  private static Script script(List<List<Statement>> parts) {
-    return Script.of(parts.stream().flatMap(List::stream).toArray(Statement[]::new));
+  private Script script(Statement... statements) {
+    Script body = Script.of(preamble).then(Script.of(statements));
+    return joined
+        ? Script.of(SAVEPOINT.set()).then(body).then(Script.of(RESTORE_SCOPES, SAVEPOINT.release()))
+        : body;
   }
 
-  /** The settings of the caller's transaction stay: there, plans follow the statistics. */
-  private static Statement enterOwn(Field<?>... settings) {
+  /** Planner and commit settings are changed only in the library's own transactions. */
+  private static Statement ownPreamble(Field<?>... settings) {
     List<Field<?>> all = new ArrayList<>(StoreSql.plansByKeys());
     all.add(StoreSql.flushesCommit(true));
     all.addAll(List.of(settings));
-    return enter(all);
+    return preamble(all);
   }
 
-  private static Statement enter(List<Field<?>> settings) {
+  private static Statement preamble(List<Field<?>> settings) {
     Table<?> keys = table("unnest({0})", SCOPES).as("scope", "key");
     Field<Long> key = field(name("scope", "key"), SQLDataType.BIGINT);
     return Statement.of(
@@ -284,36 +238,36 @@ final class EnqueueSql {
   }
 
   /**
-   * Writes the two rows of each request whose keys are both new. The conditions on scope and
-   * contract are arrays, which are read once for all requests.
+   * Inserts a {@code work} row and a {@code dispatch} row for each new job. Scopes and contracts
+   * are read once per batch.
    */
-  private static Statement accept() {
-    Field<Integer> epochNo = field(name("ours", "epoch_no"), STORE.EPOCH_NO.getDataType());
-    // Of each row and not of the statement: workers pass through a lane by the time.
-    Field<Instant> enqueuedAt = field(name("given", "enqueued_at"), SQLDataType.INSTANT);
-    var given =
-        name("given")
+  private static Statement insertJobs() {
+    Table<?> store = expectedStore();
+    // Each row gets its own timestamp, because workers page through a partition by due time.
+    var eligible =
+        name("eligible")
             .asMaterialized(
-                select(fields(RequestTable.WORKS))
-                    .select(epochNo, clock().as("enqueued_at"))
-                    .from(ours())
-                    .crossJoin(RequestTable.of(RequestTable.WORKS))
+                select(RequestTable.JOBS.stream().map(ArrayColumn::field).toList())
+                    .select(column(store, STORE.EPOCH_NO), clock().as(WORK.ENQUEUED_AT))
+                    .from(store)
+                    .crossJoin(RequestTable.of(RequestTable.JOBS))
                     .where(
-                        isOneOf(
+                        inArray(
                             RequestTable.SCOPE_KEY.field(),
                             select(SCOPE.SCOPE_KEY)
                                 .from(SCOPE)
                                 .where(SCOPE.SCOPE_KEY.eq(any(SCOPES)))
                                 .and(SCOPE.DISABLED_AT.isNull())))
                     .and(
-                        isOneOf(
+                        inArray(
                             RequestTable.CONTRACT_KEY.field(),
                             select(CONTRACT.CONTRACT_KEY)
                                 .from(CONTRACT)
                                 .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)))))
                     .and(coalesce(RequestTable.DEADLINE.field().gt(clock()), inline(true))));
-    var kept =
-        name("kept")
+    Field<Instant> enqueuedAt = column(eligible, WORK.ENQUEUED_AT);
+    var inserted =
+        name("inserted")
             .as(
                 insertInto(WORK)
                     .columns(
@@ -329,18 +283,22 @@ final class EnqueueSql {
                     .select(
                         select(
                                 enqueuedAt,
-                                given(RequestTable.SCOPE_KEY),
-                                given(RequestTable.CONTRACT_KEY),
-                                given(RequestTable.WORK_ID),
-                                given(RequestTable.FINGERPRINT),
-                                given(RequestTable.CONTRACT_NAME),
-                                given(RequestTable.IDEMPOTENCY_KEY),
-                                given(RequestTable.PAYLOAD),
-                                given(RequestTable.HEADERS).cast(WORK.HEADERS))
-                            .from(table(name("given"))))
+                                column(eligible, RequestTable.SCOPE_KEY.field()),
+                                column(eligible, RequestTable.CONTRACT_KEY.field()),
+                                column(eligible, RequestTable.WORK_ID.field()),
+                                column(eligible, RequestTable.FINGERPRINT.field()),
+                                column(eligible, RequestTable.CONTRACT_NAME.field()),
+                                column(eligible, RequestTable.IDEMPOTENCY_KEY.field()),
+                                column(eligible, RequestTable.PAYLOAD.field()),
+                                column(eligible, RequestTable.HEADERS.field()).cast(WORK.HEADERS))
+                            .from(eligible))
                     .onConflictDoNothing()
                     .returning(WORK.WORK_ID));
-    Field<Instant> dueAt = coalesce(later(enqueuedAt, given(RequestTable.DELAY)), enqueuedAt);
+    Field<Instant> dueAt =
+        coalesce(plusMicros(enqueuedAt, column(eligible, RequestTable.DELAY.field())), enqueuedAt);
+    Condition wasInserted =
+        column(eligible, RequestTable.WORK_ID.field())
+            .in(select(column(inserted, WORK.WORK_ID)).from(inserted));
     var dispatched =
         name("dispatched")
             .as(
@@ -358,49 +316,49 @@ final class EnqueueSql {
                     .select(
                         select(
                                 dueAt,
-                                given(RequestTable.DEADLINE),
-                                later(dueAt, given(RequestTable.MAX_AGE)),
-                                given(RequestTable.SCOPE_KEY),
-                                given(RequestTable.CONTRACT_KEY),
-                                field(name("given", "epoch_no"), STORE.EPOCH_NO.getDataType()),
-                                coalesce(given(RequestTable.RANK), inline(4))
+                                column(eligible, RequestTable.DEADLINE.field()),
+                                plusMicros(dueAt, column(eligible, RequestTable.MAX_AGE.field())),
+                                column(eligible, RequestTable.SCOPE_KEY.field()),
+                                column(eligible, RequestTable.CONTRACT_KEY.field()),
+                                column(eligible, STORE.EPOCH_NO),
+                                coalesce(
+                                        column(eligible, RequestTable.RANK.field()),
+                                        inline(RequestTable.DEFAULT_RANK))
                                     .cast(SQLDataType.SMALLINT),
-                                coalesce(given(RequestTable.NOTIFY_ON_COMPLETION), inline(false)),
-                                given(RequestTable.WORK_ID))
-                            .from(table(name("given")))
-                            // IS TRUE makes PostgreSQL hash the ids: it would plan a join for one
-                            // row.
-                            .where(
-                                condition(
-                                    "({0} in (select work_id from kept)) is true",
-                                    given(RequestTable.WORK_ID))))
+                                coalesce(
+                                    column(eligible, RequestTable.NOTIFY_ON_COMPLETION.field()),
+                                    inline(false)),
+                                column(eligible, RequestTable.WORK_ID.field()))
+                            .from(eligible)
+                            // IS TRUE forces a hashed subplan instead of a nested loop.
+                            .where(isTrue(wasInserted)))
                     .returning(DISPATCH.WORK_ID));
     return Statement.ofRows(
-        with(given, kept, dispatched).select(ACCEPTED).from(table(name("dispatched"))));
+        with(eligible, inserted, dispatched).select(INSERTED_IDS).from(dispatched));
   }
 
-  /** One row with the number of the epoch when store, epoch and isolation are right, else none. */
-  private static Table<?> ours() {
+  /** Returns the epoch number, or no row if the store, epoch or isolation level is wrong. */
+  private static Table<?> expectedStore() {
     return select(STORE.EPOCH_NO)
         .from(STORE)
         .where(StoreSql.IS_OURS)
         .and(READ_COMMITTED)
-        .asTable("ours");
+        .asTable("expected_store");
   }
 
-  private static Statement useScopes() {
+  private static Statement insertScopes() {
     return Statement.of(
         insertInto(SCOPE)
             .columns(SCOPE.SCOPE_KEY, SCOPE.SCOPE_ID)
             .select(
                 select(RequestTable.SCOPE_KEY.field(), RequestTable.SCOPE_ID.field())
-                    .from(ours())
+                    .from(expectedStore())
                     .crossJoin(RequestTable.of(RequestTable.SCOPES))
                     .orderBy(RequestTable.SCOPE_KEY.field()))
             .onConflictDoNothing());
   }
 
-  private static Statement useContracts() {
+  private static Statement insertContracts() {
     return Statement.of(
         insertInto(CONTRACT)
             .columns(
@@ -429,73 +387,47 @@ final class EnqueueSql {
                             .field()
                             .cast(CONTRACT.PROVIDER_SAFETY.getDataType()),
                         RequestTable.MAX_ATTEMPTS.field(),
-                        interval(RequestTable.RETRY_INITIAL.field()),
-                        interval(RequestTable.RETRY_MAXIMUM.field()),
-                        interval(RequestTable.MAX_AGE.field()),
+                        ofMicros(RequestTable.RETRY_INITIAL.field()),
+                        ofMicros(RequestTable.RETRY_MAXIMUM.field()),
+                        ofMicros(RequestTable.MAX_AGE.field()),
                         RequestTable.ATTEMPT_OFFSETS.field().cast(CONTRACT.ATTEMPT_OFFSETS),
-                        interval(RequestTable.LEASE_DURATION.field()),
-                        interval(RequestTable.ATTEMPT_TIMEOUT.field()),
+                        ofMicros(RequestTable.LEASE_DURATION.field()),
+                        ofMicros(RequestTable.ATTEMPT_TIMEOUT.field()),
                         coalesce(RequestTable.NOTIFY_ON_COMPLETION.field(), inline(false)))
-                    .from(ours())
+                    .from(expectedStore())
                     .crossJoin(RequestTable.of(RequestTable.CONTRACTS))
                     .orderBy(RequestTable.CONTRACT_KEY.field()))
             .onConflictDoNothing());
   }
 
-  private static Statement explain() {
+  private static Statement diagnosis() {
     return Statement.ofRows(
-        select(RequestTable.WORK_ID.field(), IS_DISABLED, KNOWN_ID, IS_REPEATED, STATE, IS_LATE)
+        select(
+                RequestTable.WORK_ID.field(),
+                IS_DISABLED,
+                EXISTING_ID,
+                IS_DUPLICATE,
+                STATE,
+                DEADLINE_PASSED)
             .from(RequestTable.of(RequestTable.IDENTITIES))
-            .leftJoin(
-                lateral(
-                    select(field(SCOPE.DISABLED_AT.isNotNull()).as("is_disabled"))
-                        .from(SCOPE)
-                        .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
-                        .offset(inline(0))
-                        .asTable("used")))
-            .on(noCondition())
-            .leftJoin(lateral(holder(BY_KEY, WORK.IDEMPOTENCY_KEY, RequestTable.IDEMPOTENCY_KEY)))
+            .leftJoin(lateral(EXISTING))
             .on(noCondition()));
   }
 
   /**
-   * The Work with one of the keys of a request. Three indexes begin with the scope, and for small
-   * tables they cost the same; only the right one also gives this order. A plan with another one
-   * would later read all Work of the scope.
+   * Finds the job with the request's identity. BETWEEN and ORDER BY force the unique key index. For
+   * a small table the primary key looks equally cheap, and a cached plan that used it would later
+   * scan the whole scope.
    */
-  private static Table<?> holder(
-      String alias, Field<String> column, ArrayColumn<NewWork, String> key) {
+  private static Table<?> existingJob() {
+    Field<String> key = RequestTable.IDEMPOTENCY_KEY.field();
     return select(WORK.WORK_ID, WORK.FINGERPRINT, WORK.FINAL_STATE)
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
-        .and(column.between(key.field(), key.field()))
+        .and(WORK.IDEMPOTENCY_KEY.between(key, key))
         .and(WORK.CONTRACT_NAME.eq(RequestTable.CONTRACT_NAME.field()))
-        .orderBy(column)
+        .orderBy(WORK.IDEMPOTENCY_KEY)
         .limit(inline(1))
-        .asTable(alias);
-  }
-
-  private static <T> Field<T> known(String found, TableField<?, T> column) {
-    return field(name(found, column.getName()), column.getDataType());
-  }
-
-  private static <T> Field<T> given(ArrayColumn<NewWork, T> column) {
-    return field(name("given", column.field().getName()), column.field().getDataType());
-  }
-
-  private static List<Field<?>> fields(List<ArrayColumn<NewWork, ?>> columns) {
-    return columns.stream().<Field<?>>map(ArrayColumn::field).toList();
-  }
-
-  private static Condition isOneOf(Field<Long> key, Select<Record1<Long>> keys) {
-    return condition("{0} = any (array ({1}))", key, keys);
-  }
-
-  private static Field<Duration> interval(Field<Long> micros) {
-    return field("{0} * interval '1 microsecond'", CONTRACT.RETRY_INITIAL.getDataType(), micros);
-  }
-
-  private static Field<Instant> later(Field<Instant> time, Field<Long> micros) {
-    return field("{0} + {1}", SQLDataType.INSTANT, time, interval(micros));
+        .asTable("existing");
   }
 }

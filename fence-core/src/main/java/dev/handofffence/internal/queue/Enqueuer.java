@@ -2,11 +2,11 @@ package dev.handofffence.internal.queue;
 
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.OperationResult;
+import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.jdbc.CallersSavepoint;
 import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.jdbc.OwnTransaction;
-import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -16,151 +16,83 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
-import org.jooq.Configuration;
 
-/** Accepts Work in the caller's transaction or in one of the library's. */
-public final class Enqueuer {
+/** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
+final class Enqueuer {
 
-  private static final String OPERATION = "Accepting Work";
+  static final String OPERATION = "Enqueueing a job";
+
   private static final String READ_ONLY = "25006";
+  private static final NamedSavepoint BATCH = NamedSavepoint.of("durable_enqueue_all");
 
-  /** A larger payload makes its trip long, and others need not wait for that. */
-  private static final int MOST_SHARED_BYTES = 16 << 10;
-
-  /** Many times the usual length of a trip. */
-  private static final Duration USUAL_PATIENCE = Duration.ofMillis(100);
+  /** Larger payloads are sent separately so that they do not delay other callers. */
+  private static final int MAX_BATCHED_BYTES = 16 << 10;
 
   private final StoreIdentity store;
   private final DataSource runtime;
   private final RequestEncoder encoder;
-  private final boolean wakesHosts;
-  private final EnqueueBatcher shared;
+  private final EnqueueBatcher batcher;
 
-  /**
-   * Opens nothing.
-   *
-   * @param runtime connections of the runtime role, for acceptance in a transaction of its own
-   * @param wakesHosts whether an idle worker is notified of Work that is due at once
-   */
-  public Enqueuer(
-      StoreIdentity store, DataSource runtime, EnqueueLimits limits, boolean wakesHosts) {
-    this(store, runtime, limits, wakesHosts, USUAL_PATIENCE);
+  Enqueuer(StoreIdentity store, DataSource runtime, int maxPayloadBytes, Duration maxBatchWait) {
+    this.store = store;
+    this.runtime = runtime;
+    this.encoder = new RequestEncoder(maxPayloadBytes);
+    this.batcher =
+        new EnqueueBatcher(
+            jobs -> autocommit(EnqueueSql.SHARED, jobs), this::sendSingle, maxBatchWait);
   }
 
-  /**
-   * Opens nothing.
-   *
-   * @param runtime connections of the runtime role, for acceptance in a transaction of its own
-   * @param wakesHosts whether an idle worker is notified of Work that is due at once
-   * @param patience how long a request waits for those of others that are underway
-   */
-  public Enqueuer(
-      StoreIdentity store,
-      DataSource runtime,
-      EnqueueLimits limits,
-      boolean wakesHosts,
-      Duration patience) {
-    this.store = Objects.requireNonNull(store, "store");
-    this.runtime = Objects.requireNonNull(runtime, "runtime");
-    this.encoder = new RequestEncoder(limits);
-    this.wakesHosts = wakesHosts;
-    this.shared = new EnqueueBatcher(this::acceptTogether, this::acceptAlone, patience);
-  }
-
-  public OperationResult<Enqueued> enqueue(Configuration transaction, Request request) {
-    return enqueueAll(transaction, List.of(request)).get(0);
-  }
-
-  public OperationResult<Enqueued> enqueue(Connection transaction, Request request) {
-    return enqueueAll(transaction, List.of(request)).get(0);
-  }
-
-  public OperationResult<Enqueued> enqueue(Request request) {
-    NewWork work = encoder.encode(List.of(request)).get(0);
-    return work.payload().length <= MOST_SHARED_BYTES ? shared.accept(work) : acceptAlone(work);
-  }
-
-  public List<OperationResult<Enqueued>> enqueueAll(
-      Configuration transaction, List<Request> requests) {
-    return CallersTransaction.with(transaction, connection -> enqueueAll(connection, requests));
-  }
-
-  public List<OperationResult<Enqueued>> enqueueAll(
-      Connection transaction, List<Request> requests) {
-    List<NewWork> works = encoder.encode(requests);
+  /** Enqueues all jobs or none. The transaction remains usable after a rejection. */
+  List<EnqueueResult> enqueue(
+      Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
+    List<NewWork> jobs = encoder.encode(scope, requests);
     CallersTransaction.require(transaction);
     try {
-      return inOrder(
-          works, enqueue(works, transaction, EnqueueSql.inCallersTransaction(wakes(works))));
+      return jobs.size() <= 1
+          ? sendAll(transaction, EnqueueSql.JOINED, jobs)
+          : BATCH.run(transaction, () -> sendAll(transaction, EnqueueSql.JOINED, jobs));
     } catch (SQLException e) {
       if (READ_ONLY.equals(e.getSQLState())) {
         throw CallersTransaction.required("the transaction is read-only");
       }
-      throw SqlFailure.ofStatement(OPERATION, e);
+      throw e;
     }
-  }
-
-  public List<OperationResult<Enqueued>> enqueueAll(List<Request> requests) {
-    List<NewWork> works = encoder.encode(requests);
-    return works.isEmpty()
-        ? List.of()
-        : inOrder(works, enqueue(works, EnqueueSql.inOwnTransactions(wakes(works))));
   }
 
   /**
-   * Accepts all of them or none, in the caller's transaction.
-   *
-   * @throws dev.handofffence.FenceException the first refusal; the transaction stays usable
+   * Enqueues all jobs or none. Several jobs need a separate commit, because any may be rejected.
    */
-  public List<EnqueueResult> enqueueAllOrNone(Connection transaction, List<Request> requests)
-      throws SQLException {
-    if (requests.size() == 1) {
-      return all(enqueueAll(transaction, requests));
+  List<EnqueueResult> enqueueAndCommit(String scope, List<WorkRequest<?, ?>> requests) {
+    List<NewWork> jobs = encoder.encode(scope, requests);
+    if (jobs.isEmpty()) {
+      return List.of();
     }
-    CallersTransaction.require(transaction);
-    return CallersSavepoint.run(transaction, c -> all(enqueueAll(c, requests)));
-  }
-
-  /** Accepts all of them or none, in a transaction of the library's. */
-  public List<EnqueueResult> enqueueAllOrNone(List<Request> requests) {
-    return OwnTransaction.run(
+    if (jobs.size() == 1) {
+      NewWork job = jobs.get(0);
+      boolean batched = job.payload().length <= MAX_BATCHED_BYTES;
+      return List.of((batched ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
+    }
+    return AutocommitConnection.withAnyIsolation(
         runtime,
         OPERATION,
-        connection -> {
-          EnqueueSql.flushCommit(connection);
-          return all(enqueueAll(connection, requests));
-        });
+        connection -> OwnTransaction.run(connection, tx -> sendAll(tx, EnqueueSql.OWN, jobs)));
   }
 
-  private static List<EnqueueResult> all(List<OperationResult<Enqueued>> results) {
-    return results.stream().<EnqueueResult>map(OperationResult::orElseThrow).toList();
+  /** Returns the results in request order, or throws the first rejection. */
+  private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
+      throws SQLException {
+    var results = new EnqueueCall(store, sql, jobs).run(transaction);
+    return jobs.stream()
+        .<EnqueueResult>map(job -> Objects.requireNonNull(results.get(job.id())).orElseThrow())
+        .toList();
   }
 
-  private Map<UUID, OperationResult<Enqueued>> acceptTogether(List<NewWork> works) {
-    return enqueue(works, EnqueueSql.inSharedTransactions(wakes(works)));
+  private OperationResult<Enqueued> sendSingle(NewWork job) {
+    return Objects.requireNonNull(autocommit(EnqueueSql.OWN, List.of(job)).get(job.id()));
   }
 
-  private OperationResult<Enqueued> acceptAlone(NewWork work) {
-    List<NewWork> works = List.of(work);
-    return inOrder(works, enqueue(works, EnqueueSql.inOwnTransactions(wakes(works)))).get(0);
-  }
-
-  private Map<UUID, OperationResult<Enqueued>> enqueue(List<NewWork> works, EnqueueSql sql) {
+  private Map<UUID, OperationResult<Enqueued>> autocommit(EnqueueSql sql, List<NewWork> jobs) {
     return AutocommitConnection.withAnyIsolation(
-        runtime, OPERATION, connection -> enqueue(works, connection, sql));
-  }
-
-  private Map<UUID, OperationResult<Enqueued>> enqueue(
-      List<NewWork> works, Connection connection, EnqueueSql sql) throws SQLException {
-    return new EnqueueCall(store, sql, works).run(connection);
-  }
-
-  private boolean wakes(List<NewWork> works) {
-    return wakesHosts && works.stream().anyMatch(work -> work.request().delay().isZero());
-  }
-
-  private static List<OperationResult<Enqueued>> inOrder(
-      List<NewWork> works, Map<UUID, OperationResult<Enqueued>> results) {
-    return works.stream().map(work -> Objects.requireNonNull(results.get(work.id()))).toList();
+        runtime, OPERATION, new EnqueueCall(store, sql, jobs)::run);
   }
 }

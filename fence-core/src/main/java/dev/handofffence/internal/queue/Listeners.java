@@ -14,20 +14,23 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The application's listeners as one. Exceptions of a listener are logged and change nothing. */
+/** Forwards events to all registered listeners. Their exceptions are logged and ignored. */
 public final class Listeners implements WorkListener {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.listener");
 
-  private final List<WorkListener> all;
+  private final List<WorkListener> delegates;
 
-  Listeners(List<WorkListener> all) {
-    this.all = List.copyOf(all);
+  Listeners(List<WorkListener> delegates) {
+    this.delegates = List.copyOf(delegates);
   }
 
-  /** A Work that was written in this moment. */
-  private record Written(
-      String contract, String scope, UUID workId, WorkState written, Map<String, String> headers)
+  private record EnqueuedEvent(
+      String contract,
+      String scope,
+      UUID workId,
+      WorkState initialState,
+      Map<String, String> headers)
       implements Event {
 
     @Override
@@ -37,7 +40,7 @@ public final class Listeners implements WorkListener {
 
     @Override
     public Optional<WorkState> state() {
-      return Optional.of(written);
+      return Optional.of(initialState);
     }
 
     @Override
@@ -49,21 +52,28 @@ public final class Listeners implements WorkListener {
     public Duration duration() {
       return Duration.ZERO;
     }
+
+    @Override
+    public String toString() {
+      return "EnqueuedEvent[" + workId + "]";
+    }
   }
 
-  void accepted(String scope, WorkRequest<?, ?> request, UUID workId, WorkState state) {
-    if (!all.isEmpty()) {
-      onEnqueued(new Written(request.contract().name(), scope, workId, state, request.headers()));
+  void notifyEnqueued(String scope, WorkRequest<?, ?> request, UUID workId, WorkState state) {
+    if (!delegates.isEmpty()) {
+      onEnqueued(
+          new EnqueuedEvent(request.contract().name(), scope, workId, state, request.headers()));
     }
   }
 
   @Override
   public <P, R> WorkRequest<P, R> beforeEnqueue(WorkRequest<P, R> request) {
     WorkRequest<P, R> latest = request;
-    for (WorkListener each : all) {
+    for (WorkListener listener : delegates) {
       try {
-        latest = Objects.requireNonNull(each.beforeEnqueue(latest), "the request");
-      } catch (Throwable e) { // of the application
+        latest =
+            Objects.requireNonNull(listener.beforeEnqueue(latest), "beforeEnqueue returned null");
+      } catch (Throwable e) { // A listener must not affect the job.
         log(e);
       }
     }
@@ -72,39 +82,39 @@ public final class Listeners implements WorkListener {
 
   @Override
   public void onEnqueued(Event event) {
-    tell(each -> each.onEnqueued(event));
+    publish(listener -> listener.onEnqueued(event));
   }
 
   @Override
   public void onAttemptStarted(Event event) {
-    tell(each -> each.onAttemptStarted(event));
+    publish(listener -> listener.onAttemptStarted(event));
   }
 
   @Override
   public void onHandoff(Event event) {
-    tell(each -> each.onHandoff(event));
+    publish(listener -> listener.onHandoff(event));
   }
 
   @Override
   public void onAttemptFinished(Event event) {
-    tell(each -> each.onAttemptFinished(event));
+    publish(listener -> listener.onAttemptFinished(event));
   }
 
   @Override
   public void onLeaseLost(Event event) {
-    tell(each -> each.onLeaseLost(event));
+    publish(listener -> listener.onLeaseLost(event));
   }
 
   @Override
   public void onOutcomeRecorded(Event event) {
-    tell(each -> each.onOutcomeRecorded(event));
+    publish(listener -> listener.onOutcomeRecorded(event));
   }
 
-  private void tell(Consumer<WorkListener> event) {
-    for (WorkListener each : all) {
+  private void publish(Consumer<WorkListener> event) {
+    for (WorkListener listener : delegates) {
       try {
-        event.accept(each);
-      } catch (Throwable e) { // of the application
+        event.accept(listener);
+      } catch (Throwable e) { // A listener must not affect the job.
         log(e);
       }
     }

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.queue;
 
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
@@ -23,15 +21,16 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the settings of a queue. */
+/** The default {@link WorkQueue.Builder}. */
 public final class QueueBuilder implements WorkQueue.Builder {
 
   private static final String DEFAULT_SCOPE = "default";
+  private static final int MEBIBYTE = 1 << 20;
 
   private final DataSource database;
   private final Set<Endpoint> endpoints = new HashSet<>();
   private TransactionRunner transactions;
-  private int maxPayloadBytes = 1 << 20;
+  private int maxPayloadBytes = MEBIBYTE;
   private final List<WorkListener> listeners = new ArrayList<>();
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
@@ -45,8 +44,8 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   @Override
-  public QueueBuilder transactions(TransactionRunner ofTheApplication) {
-    this.transactions = Objects.requireNonNull(ofTheApplication, "transactions");
+  public QueueBuilder transactions(TransactionRunner transactions) {
+    this.transactions = Objects.requireNonNull(transactions, "transactions");
     return this;
   }
 
@@ -75,8 +74,8 @@ public final class QueueBuilder implements WorkQueue.Builder {
   }
 
   @Override
-  public QueueBuilder epoch(UUID pinned) {
-    this.epoch = Objects.requireNonNull(pinned, "epoch");
+  public QueueBuilder epoch(UUID epoch) {
+    this.epoch = Objects.requireNonNull(epoch, "epoch");
     return this;
   }
 
@@ -85,31 +84,29 @@ public final class QueueBuilder implements WorkQueue.Builder {
     try {
       endpoints.addAll(Endpoint.of(jdbcUrl));
     } catch (IllegalArgumentException e) {
-      throw new FenceException(
-          Problem.INVALID_REQUEST,
-          "allowEndpoint was given something else than a PostgreSQL JDBC URL");
+      throw Arguments.invalid("jdbcUrl must be a PostgreSQL JDBC URL");
     }
     return this;
   }
 
   @Override
-  public QueueBuilder listener(WorkListener ofTheApplication) {
-    listeners.add(Objects.requireNonNull(ofTheApplication, "listener"));
+  public QueueBuilder listener(WorkListener listener) {
+    listeners.add(Objects.requireNonNull(listener, "listener"));
     return this;
   }
 
   @Override
   public QueueBuilder maxPayloadBytes(int maxPayloadBytes) {
-    this.maxPayloadBytes = Arguments.between("maxPayloadBytes", maxPayloadBytes, 1, 64 << 20);
+    this.maxPayloadBytes = Arguments.between("maxPayloadBytes", maxPayloadBytes, 1, 64 * MEBIBYTE);
     return this;
   }
 
   @Override
   public StoreQueue build() {
-    return new StoreQueue(core(), DEFAULT_SCOPE);
+    return new StoreQueue(context(), DEFAULT_SCOPE);
   }
 
-  private QueueContext core() {
+  private QueueContext context() {
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null
@@ -122,7 +119,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
         FenceSettings.of(database, endpoints).withTimeouts(timeouts),
         new Listeners(listeners),
         maxPayloadBytes,
-        new Enqueuer(store, database, new EnqueueLimits(maxPayloadBytes), true),
+        new Enqueuer(store, database, maxPayloadBytes, EnqueueBatcher.MAX_WAIT),
         new Cancellation(store, database));
   }
 }

@@ -14,5 +14,5 @@ public record QueueContext(
     FenceSettings fences,
     Listeners listener,
     int maxPayloadBytes,
-    Enqueuer acceptance,
+    Enqueuer enqueuer,
     Cancellation cancellation) {}

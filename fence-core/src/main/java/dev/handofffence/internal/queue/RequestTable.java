@@ -22,10 +22,13 @@ import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** The requests of a trip as a table, in the order in which they are written. */
+/** Exposes a batch of requests to SQL as a table, with one array parameter per column. */
 final class RequestTable {
 
   private static final String ALIAS = "request";
+  private static final int MAX_PRIORITY = 9;
+
+  static final int DEFAULT_RANK = MAX_PRIORITY - WorkRequest.DEFAULT_PRIORITY;
 
   static final ArrayColumn<NewWork, UUID> WORK_ID = column(WORK.WORK_ID, NewWork::id);
   static final ArrayColumn<NewWork, Long> SCOPE_KEY = column(WORK.SCOPE_KEY, NewWork::scopeKey);
@@ -37,11 +40,11 @@ final class RequestTable {
       column(WORK.IDEMPOTENCY_KEY, work -> work.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
 
-  // Null for a request that has the usual value: most trips send empty arrays for these.
+  // These are null for default values, so most batches send them as empty arrays.
   static final ArrayColumn<NewWork, Integer> RANK =
       column("rank", SQLDataType.INTEGER, work -> rank(work.request()));
   static final ArrayColumn<NewWork, Long> DELAY =
-      length("delay", work -> work.request().delay().isZero() ? null : work.request().delay());
+      duration("delay", work -> work.request().delay().isZero() ? null : work.request().delay());
   static final ArrayColumn<NewWork, Instant> DEADLINE =
       column(DISPATCH.DEADLINE_AT, work -> deadline(work.request()));
   static final ArrayColumn<NewWork, Boolean> NOTIFY_ON_COMPLETION =
@@ -49,14 +52,14 @@ final class RequestTable {
           DISPATCH.NOTIFY_ON_COMPLETION,
           work -> work.contract().notifiesOnCompletion() ? true : null);
 
-  /** As text: SQL has no arrays of arrays of different lengths. */
+  /** Sent as array literals, because PostgreSQL has no jagged arrays. */
   static final ArrayColumn<NewWork, String> HEADERS =
       column("headers", SQLDataType.CLOB, work -> headers(work.request().headers()));
 
   static final ArrayColumn<NewWork, Long> MAX_AGE =
-      length("max_age", work -> work.contract().maxAge());
+      duration("max_age", work -> work.contract().maxAge());
 
-  static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, work -> work.scope());
+  static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
       column(CONTRACT.NAME, work -> work.contract().name());
   static final ArrayColumn<NewWork, String> CONTRACT_VERSION =
@@ -70,19 +73,19 @@ final class RequestTable {
   static final ArrayColumn<NewWork, Integer> MAX_ATTEMPTS =
       column(CONTRACT.MAX_ATTEMPTS, work -> work.contract().maxAttempts());
   static final ArrayColumn<NewWork, Long> RETRY_INITIAL =
-      length("retry_initial", work -> work.contract().retry().initialDelay());
+      duration("retry_initial", work -> work.contract().retry().initialDelay());
   static final ArrayColumn<NewWork, Long> RETRY_MAXIMUM =
-      length("retry_maximum", work -> work.contract().retry().maxDelay());
+      duration("retry_maximum", work -> work.contract().retry().maxDelay());
   static final ArrayColumn<NewWork, Long> LEASE_DURATION =
-      length("lease_duration", work -> work.contract().lease());
+      duration("lease_duration", work -> work.contract().lease());
   static final ArrayColumn<NewWork, Long> ATTEMPT_TIMEOUT =
-      length("attempt_timeout", work -> work.contract().timeout());
+      duration("attempt_timeout", work -> work.contract().timeout());
 
-  /** As text too. */
+  /** Sent as array literals, like {@link #HEADERS}. */
   static final ArrayColumn<NewWork, String> ATTEMPT_OFFSETS =
       column("attempt_offsets", SQLDataType.CLOB, work -> offsets(work.contract()));
 
-  static final List<ArrayColumn<NewWork, ?>> WORKS =
+  static final List<ArrayColumn<NewWork, ?>> JOBS =
       List.of(
           WORK_ID,
           SCOPE_KEY,
@@ -98,7 +101,7 @@ final class RequestTable {
           NOTIFY_ON_COMPLETION,
           HEADERS);
 
-  /** Columns that tell one request from another, so that payloads are not sent again. */
+  /** The columns needed to diagnose a request without resending its payload. */
   static final List<ArrayColumn<NewWork, ?>> IDENTITIES =
       List.of(WORK_ID, SCOPE_KEY, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE);
 
@@ -122,7 +125,7 @@ final class RequestTable {
           NOTIFY_ON_COMPLETION);
 
   static final List<ArrayColumn<NewWork, ?>> ALL =
-      Stream.of(WORKS, SCOPES, CONTRACTS).flatMap(List::stream).distinct().toList();
+      Stream.of(JOBS, SCOPES, CONTRACTS).flatMap(List::stream).distinct().toList();
 
   private RequestTable() {}
 
@@ -140,21 +143,25 @@ final class RequestTable {
     return ArrayColumn.of(ALIAS, name, type, value);
   }
 
-  private static ArrayColumn<NewWork, Long> length(
+  private static ArrayColumn<NewWork, Long> duration(
       String name, Function<NewWork, @Nullable Duration> value) {
     return column(name, SQLDataType.BIGINT, work -> ArrayColumn.micros(value.apply(work)));
   }
 
-  /** Nine less the priority, as {@code dispatch} has it. */
+  /** Lower ranks are claimed first. Returns null for the default priority. */
   private static @Nullable Integer rank(WorkRequest<?, ?> request) {
-    return request.priority() == WorkRequest.DEFAULT_PRIORITY ? null : 9 - request.priority();
+    return request.priority() == WorkRequest.DEFAULT_PRIORITY
+        ? null
+        : MAX_PRIORITY - request.priority();
   }
 
   private static @Nullable Instant deadline(WorkRequest<?, ?> request) {
     return request.deadline().map(d -> d.truncatedTo(ChronoUnit.MICROS)).orElse(null);
   }
 
-  /** Returns names and values in turns, in the form of an array of texts; null for none. */
+  /**
+   * Returns a {@code text[]} literal of alternating names and values, or null if there are none.
+   */
   private static @Nullable String headers(Map<String, String> headers) {
     return headers.isEmpty()
         ? null
@@ -164,7 +171,7 @@ final class RequestTable {
             .collect(Collectors.joining(",", "{", "}"));
   }
 
-  private static @Nullable String offsets(ContractTerms contract) {
+  private static @Nullable String offsets(ContractRow contract) {
     return contract.attemptOffsets().isEmpty()
         ? null
         : contract.attemptOffsets().stream()

@@ -22,25 +22,25 @@ import java.util.UUID;
 import org.jooq.Configuration;
 import org.jspecify.annotations.Nullable;
 
-/** The queue of a store, as seen from a scope and, if there is one, from a transaction. */
+/** An immutable view of a queue, bound to a scope and optionally to a transaction. */
 public final class StoreQueue implements WorkQueue {
 
-  private static final String LOOKING = "Looking for Work";
+  private static final String FIND_OPERATION = "Finding a job";
 
   private final QueueContext context;
   private final String scope;
-  private final @Nullable CallersConnection transaction;
+  private final @Nullable TransactionAccess transaction;
 
-  /** Gives the connection of the caller's transaction to one use at a time. */
-  private interface CallersConnection {
-    <T> T with(SqlFunction<T> use) throws SQLException;
+  /** Provides the connection of the caller's transaction for the duration of an action. */
+  private interface TransactionAccess {
+    <T> T with(SqlFunction<T> action) throws SQLException;
   }
 
   StoreQueue(QueueContext context, String scope) {
-    this(context, Identifiers.check("scope id", scope), null);
+    this(context, scope, null);
   }
 
-  private StoreQueue(QueueContext context, String scope, @Nullable CallersConnection transaction) {
+  private StoreQueue(QueueContext context, String scope, @Nullable TransactionAccess transaction) {
     this.context = context;
     this.scope = scope;
     this.transaction = transaction;
@@ -56,39 +56,39 @@ public final class StoreQueue implements WorkQueue {
   }
 
   @Override
-  public WorkQueue in(Configuration callers) {
-    return new StoreQueue(context, scope, of(callers));
+  public WorkQueue in(Configuration tx) {
+    return new StoreQueue(context, scope, of(tx));
   }
 
   @Override
-  public WorkQueue in(Connection callers) {
+  public WorkQueue in(Connection tx) {
     return new StoreQueue(
         context,
         scope,
-        new CallersConnection() {
+        new TransactionAccess() {
           @Override
-          public <T> T with(SqlFunction<T> use) throws SQLException {
-            return use.apply(callers);
+          public <T> T with(SqlFunction<T> action) throws SQLException {
+            return action.apply(tx);
           }
         });
   }
 
-  private static CallersConnection of(Configuration callers) {
-    return new CallersConnection() {
+  private static TransactionAccess of(Configuration tx) {
+    return new TransactionAccess() {
       @Override
-      public <T> T with(SqlFunction<T> use) throws SQLException {
-        return CallersTransaction.use(callers, use);
+      public <T> T with(SqlFunction<T> action) throws SQLException {
+        return CallersTransaction.use(tx, action);
       }
     };
   }
 
   @Override
   public WorkQueue scope(String name) {
-    return new StoreQueue(context, Identifiers.check("scope id", name), transaction);
+    return new StoreQueue(context, Identifiers.check("scope", name), transaction);
   }
 
-  /** Returns the transaction that was given, or else the one that the framework has open. */
-  private Optional<CallersConnection> current() {
+  /** Returns the explicitly bound transaction, or else the current thread's transaction. */
+  private Optional<TransactionAccess> current() {
     return transaction != null
         ? Optional.of(transaction)
         : context.transactions().current().map(StoreQueue::of);
@@ -101,58 +101,54 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests) {
-    CallersConnection callers =
+    TransactionAccess tx =
         current()
             .orElseThrow(
                 () ->
                     CallersTransaction.required(
-                        "there is no transaction; enqueueAndCommit begins one of its own"));
-    List<Request> encoded = encoded(requests);
+                        "enqueue() requires a transaction. Pass one to in(), or action enqueueAndCommit()."));
+    List<WorkRequest<?, ?>> intercepted = intercept(requests);
     try {
-      return told(
-          encoded,
-          callers.with(connection -> context.acceptance().enqueueAllOrNone(connection, encoded)));
+      return notifyListeners(
+          intercepted,
+          tx.with(connection -> context.enqueuer().enqueue(connection, scope, intercepted)));
     } catch (SQLException e) {
-      throw SqlFailure.ofStatement("Accepting Work", e);
+      throw SqlFailure.ofStatement(Enqueuer.OPERATION, e);
     }
   }
 
   @Override
   public EnqueueResult enqueueAndCommit(WorkRequest<?, ?> request) {
-    requireNoTransaction();
-    List<Request> encoded = encoded(List.of(request));
-    return told(encoded, List.of(context.acceptance().enqueue(encoded.get(0)).orElseThrow()))
-        .get(0);
+    return enqueueAllAndCommit(List.of(request)).get(0);
   }
 
   @Override
   public List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests) {
     requireNoTransaction();
-    List<Request> encoded = encoded(requests);
-    return told(encoded, context.acceptance().enqueueAllOrNone(encoded));
+    List<WorkRequest<?, ?>> intercepted = intercept(requests);
+    return notifyListeners(intercepted, context.enqueuer().enqueueAndCommit(scope, intercepted));
   }
 
-  private List<EnqueueResult> told(List<Request> requests, List<EnqueueResult> accepted) {
-    for (int i = 0; i < accepted.size(); i++) {
-      EnqueueResult work = accepted.get(i);
+  private List<EnqueueResult> notifyListeners(
+      List<WorkRequest<?, ?>> requests, List<EnqueueResult> results) {
+    for (int i = 0; i < results.size(); i++) {
+      EnqueueResult work = results.get(i);
       if (!work.isDuplicate()) {
-        context.listener().accepted(scope, requests.get(i).work(), work.workId(), work.state());
+        context.listener().notifyEnqueued(scope, requests.get(i), work.workId(), work.state());
       }
     }
-    return accepted;
+    return results;
   }
 
   private void requireNoTransaction() {
     if (current().isPresent()) {
       throw CallersTransaction.required(
-          "enqueueAndCommit inside a transaction, whose rollback would leave the Work behind");
+          "enqueueAndCommit() cannot be called inside a transaction. Use enqueue() to join it.");
     }
   }
 
-  private List<Request> encoded(List<? extends WorkRequest<?, ?>> requests) {
-    return requests.stream()
-        .map(request -> new Request(scope, context.listener().beforeEnqueue(request)))
-        .toList();
+  private List<WorkRequest<?, ?>> intercept(List<? extends WorkRequest<?, ?>> requests) {
+    return requests.stream().<WorkRequest<?, ?>>map(context.listener()::beforeEnqueue).toList();
   }
 
   @Override
@@ -162,16 +158,16 @@ public final class StoreQueue implements WorkQueue {
 
   private Optional<Row> row(WorkContract<?, ?> contract, String key) {
     long scopeKey = ScopeKey.of(scope);
-    SqlFunction<Optional<Row>> look =
+    SqlFunction<Optional<Row>> lookup =
         connection -> LookupSql.find(connection, scopeKey, key, contract.name());
-    Optional<CallersConnection> callers = current();
-    if (callers.isEmpty()) {
-      return AutocommitConnection.withAnyIsolation(context.database(), LOOKING, look);
+    Optional<TransactionAccess> tx = current();
+    if (tx.isEmpty()) {
+      return AutocommitConnection.withAnyIsolation(context.database(), FIND_OPERATION, lookup);
     }
     try {
-      return callers.get().with(look);
+      return tx.get().with(lookup);
     } catch (SQLException e) {
-      throw SqlFailure.ofStatement(LOOKING, e);
+      throw SqlFailure.ofStatement(FIND_OPERATION, e);
     }
   }
 
@@ -182,14 +178,14 @@ public final class StoreQueue implements WorkQueue {
       return found;
     }
     UUID id = found.get().id();
-    Optional<CallersConnection> callers = current();
-    if (callers.isEmpty()) {
+    Optional<TransactionAccess> tx = current();
+    if (tx.isEmpty()) {
       context.cancellation().cancel(scope, id);
     } else {
       try {
-        callers.get().with(connection -> context.cancellation().cancel(connection, scope, id));
+        tx.get().with(connection -> context.cancellation().cancel(connection, scope, id));
       } catch (SQLException e) {
-        throw SqlFailure.ofStatement("Cancelling Work", e);
+        throw SqlFailure.ofStatement("Canceling a job", e);
       }
     }
     return find(contract, key);

@@ -1,4 +1,4 @@
-/** The queue that applications see. */
+/** The implementation of {@link dev.handofffence.WorkQueue}. */
 @NullMarked
 package dev.handofffence.internal.queue;
 

@@ -52,10 +52,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Payloads as JSON: the bytes are kept for years, and read by older and newer versions. Both
- * Jacksons are held to the same files and the same rules.
- */
+/** Jackson 2 and 3 must produce the same stable encoding and follow the same evolution rules. */
 @ParameterizedClass
 @EnumSource
 class JsonCodecTest {
@@ -117,7 +114,7 @@ class JsonCodecTest {
       @Nullable Line nothing,
       String missing) {}
 
-  @SuppressWarnings("ArrayRecordComponent") // as applications have them
+  @SuppressWarnings("ArrayRecordComponent") // common in application payloads
   record Image(byte[] bytes) {
     @Override
     public boolean equals(@Nullable Object other) {
@@ -183,7 +180,7 @@ class JsonCodecTest {
     this.jackson = jackson;
   }
 
-  /** Fingerprints are made of these bytes: they may never change. */
+  /** Fingerprints depend on this encoding, so it must never change. */
   @Test
   void everything_isWrittenAndReadAsInTheFirstRelease() throws Exception {
     String golden = resource("/payloads/everything.json");
@@ -282,30 +279,30 @@ class JsonCodecTest {
 
   @ParameterizedTest
   @ValueSource(classes = {NewPay.class, FlaggedPay.class, NotedPay.class})
-  void fieldThatAnOldPayloadLacks_isRefused(Class<?> newer) {
+  void missingRequiredField_isRejected(Class<?> newer) {
     assertThatThrownBy(() -> read(newer, encode(new Pay("Ann", 100))))
         .hasMessageContaining("Missing required creator property");
   }
 
   @Test
-  void optionalFieldThatAnOldPayloadLacks_isAbsent() throws Exception {
+  void missingOptionalField_isAbsent() throws Exception {
     assertThat(read(OptionalPay.class, encode(new Pay("Ann", 100))))
         .isEqualTo(new OptionalPay("Ann", 100, Optional.empty(), null));
   }
 
   @Test
-  void newOptionalField_leavesTheBytesAsTheyWere() {
+  void newOptionalField_doesNotChangeEncoding() {
     assertThat(encode(new OptionalPay("Ann", 100, Optional.empty(), null)))
         .isEqualTo(encode(new Pay("Ann", 100)));
   }
 
   @Test
-  void fieldThatOnlyANewerVersionKnows_isIgnored() throws Exception {
+  void unknownField_isIgnored() throws Exception {
     assertThat(read(Pay.class, encode(new NewPay("Ann", 100, 2)))).isEqualTo(new Pay("Ann", 100));
   }
 
   @Test
-  void nullThatWasWritten_comesBack() throws Exception {
+  void explicitNull_roundTrips() throws Exception {
     String written = "{\"cents\":100,\"note\":null,\"to\":\"Ann\"}";
 
     assertThat(encode(read(NotedPay.class, written))).isEqualTo(written);
@@ -314,11 +311,11 @@ class JsonCodecTest {
   /** The type of a field was changed while payloads were waiting. */
   @ParameterizedTest
   @ValueSource(strings = {"null", "\"\"", "\"12\"", "12.5", "true", "[]", "99999999999999999999"})
-  void valueOfAnotherType_isNotMadeToFit(String cents) {
-    assertRefused(Pay.class, "{\"to\":\"Ann\",\"cents\":" + cents + "}");
+  void mismatchedValue_isNotCoerced(String cents) {
+    assertRejected(Pay.class, "{\"to\":\"Ann\",\"cents\":" + cents + "}");
   }
 
-  /** A number of milliseconds would become a moment in the year 55,000. */
+  /** Epoch milliseconds read as seconds would be an instant around the year 55,000. */
   @ParameterizedTest
   @ValueSource(
       classes = {
@@ -331,13 +328,13 @@ class JsonCodecTest {
         Flag.class
       })
   void number_isNotConvertedToAnotherType(Class<?> newer) {
-    assertRefused(newer, "{\"cents\":1}");
-    assertRefused(newer, "{\"cents\":1700000000000}");
+    assertRejected(newer, "{\"cents\":1}");
+    assertRejected(newer, "{\"cents\":1700000000000}");
   }
 
   @Test
-  void digitsInAText_areNoMoment() {
-    assertRefused(Moment.class, "{\"cents\":\"1700000000\"}");
+  void numericString_isNotAnInstant() {
+    assertRejected(Moment.class, "{\"cents\":\"1700000000\"}");
   }
 
   @Test
@@ -346,16 +343,16 @@ class JsonCodecTest {
   }
 
   @Test
-  void formatOfAField_isObeyed() throws Exception {
+  void jsonFormatAnnotation_isHonored() throws Exception {
     Formatted value = new Formatted(LocalDate.of(2026, 1, 2), Instant.ofEpochSecond(7, 5));
 
     assertThat(encode(value)).isEqualTo("{\"day\":\"02.01.2026\",\"moment\":7.000000005}");
     assertThat(read(Formatted.class, encode(value))).isEqualTo(value);
   }
 
-  /** The limits of Jackson's parser are lower than those of acceptance. */
+  /** Jackson's default parser limits are below the maximum payload size. */
   @Test
-  void largeValue_thatWasWritten_isRead() throws Exception {
+  void largeValue_roundTrips() throws Exception {
     Amount amount = new Amount(new BigDecimal("1".repeat(2_000)));
     Label label = new Label("x".repeat(21_000_000));
 
@@ -365,11 +362,11 @@ class JsonCodecTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"null", "", "{\"cents\":1} {}", "{\"cents\":1"})
-  void textThatIsNotOneValue_isRefused(String text) {
-    assertRefused(Amount.class, text);
+  void malformedJson_isRejected(String text) {
+    assertRejected(Amount.class, text);
   }
 
-  private void assertRefused(Class<?> type, String text) {
+  private void assertRejected(Class<?> type, String text) {
     assertThatThrownBy(() -> read(type, text))
         .isInstanceOfAny(
             com.fasterxml.jackson.core.JsonProcessingException.class,

@@ -36,7 +36,7 @@ class PayloadCodecsTest {
   }
 
   @Test
-  void json_isThatOfTheJacksonThatIsThere() throws Exception {
+  void json_usesAvailableJacksonVersion() throws Exception {
     assertThat(roundTripWithout(JACKSON_2 + "databind", JACKSON_2 + "core"))
         .isEqualTo("Jackson3Codec");
     assertThat(roundTripWithout(JACKSON_3)).isEqualTo("Jackson2Codec");
@@ -44,7 +44,7 @@ class PayloadCodecsTest {
   }
 
   @Test
-  void json_withoutJackson_saysWhatToAdd() {
+  void missingJackson_namesTheDependency() {
     assertThatThrownBy(() -> roundTripWithout(JACKSON_2, JACKSON_3))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("tools.jackson.core:jackson-databind");

@@ -204,10 +204,7 @@ class PlansTest {
 
     private void accept() throws SQLException {
       worker.connection.setAutoCommit(false);
-      store
-          .enqueuer()
-          .enqueue(worker.connection, Store.request(accepted, Store.SCOPE))
-          .orElseThrow();
+      store.queue().scope(Store.SCOPE).in(worker.connection).enqueue(Store.request(accepted));
       worker.connection.commit();
       worker.connection.setAutoCommit(true);
     }

@@ -2,19 +2,31 @@ package dev.handofffence.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Concurrently;
+import dev.handofffence.fixture.CountingConnections;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.EnqueueFixture;
+import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,20 +37,20 @@ class EnqueueSqlTest {
           "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
 
   private final DurableDatabase database = DurableDatabase.create();
-  private final RequestEncoder encoder = new RequestEncoder(EnqueueLimits.standard());
+  private final RequestEncoder encoder = new RequestEncoder(1024);
 
   @AfterEach
   void close() {
     database.close();
   }
 
-  /** The epoch can be rotated between the trip that explained the first use and this one. */
+  /** The epoch can be rotated between the diagnosis and the second insert. */
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
     StoreIdentity rotated = StoreIdentity.of(database.store().storeId(), UUID.randomUUID());
-    EnqueueSql sql = EnqueueSql.inOwnTransactions(true);
+    EnqueueSql sql = EnqueueSql.OWN;
     try (Connection connection = database.runtime().getConnection()) {
-      sql.send(connection, sql.enqueueFirst, sql.enqueueFirst.bind(rotated, requests("c", 1)));
+      sql.insert(connection, rotated, requests("c", 1), true);
     }
     assertThat(
             database.queryValue(
@@ -46,9 +58,72 @@ class EnqueueSqlTest {
         .isEqualTo("0");
   }
 
-  /** The plans of the session were made when all tables were small. */
   @Test
-  void acceptance_readsAsMuchOfAFullStoreAsOfAnEmptyOne() throws SQLException {
+  void mixedBatch_hasOneResultPerRequest() throws SQLException {
+    var request = SEND.request("key", "one");
+    run(database.runtime(), List.of(job("a", request), job("disabled", request)));
+    database.execute(EnqueueFixture.DISABLE + " WHERE scope_id = 'disabled'");
+
+    var results =
+        run(
+            database.runtime(),
+            List.of(
+                job("new", request),
+                job("a", request),
+                job("disabled", request),
+                job("a", SEND.request("key", "other")),
+                job("a", SEND.request("late", "x").deadline(Instant.EPOCH))));
+
+    assertThat(results.subList(0, 2))
+        .extracting(result -> result.orElseThrow().isDuplicate())
+        .containsExactly(false, true);
+    assertThat(results.subList(2, 5))
+        .containsExactly(
+            OperationResult.failure(Problem.SCOPE_DISABLED),
+            OperationResult.failure(Problem.IDEMPOTENCY_CONFLICT),
+            OperationResult.failure(Problem.DEADLINE_PASSED));
+    assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("3");
+  }
+
+  @Test
+  void batchAcrossScopes_takesOneRoundTripAfterFirstUse() throws SQLException {
+    CountingConnections connections = new CountingConnections(database.runtime());
+    run(connections, inTwentyScopes("first"));
+    assertThat(connections.roundTrips()).isEqualTo(3);
+    run(connections, inTwentyScopes("second"));
+    assertThat(connections.roundTrips()).isEqualTo(4);
+  }
+
+  @Test
+  void concurrentFirstUseOfManyScopes_doesNotDeadlock() {
+    Concurrently.run(16, i -> run(database.runtime(), inTwentyScopes("batch" + i)));
+
+    assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("320");
+    assertThat(database.queryValue("SELECT count(*) FROM durable.scope")).isEqualTo("20");
+  }
+
+  @Test
+  void scopes_areLockedInKeyOrder() throws Exception {
+    List<NewWork> jobs = inTwentyScopes("key");
+    List<Long> keys = jobs.stream().map(NewWork::scopeKey).sorted().toList();
+    try (CallerSession holder = CallerSession.open(database)) {
+      holder.execute("SELECT pg_advisory_xact_lock(" + keys.get(10) + ")");
+      var batch = Background.start(() -> run(database.runtime(), jobs));
+      Waits.untilBlockedBy(database, holder.backend());
+
+      assertThat(keys)
+          .filteredOn(
+              key ->
+                  database.queryValue("SELECT pg_try_advisory_xact_lock(" + key + ")").equals("t"))
+          .isEqualTo(keys.subList(11, 20));
+      holder.commit();
+      assertThat(batch.result()).allMatch(OperationResult::isSuccess);
+    }
+  }
+
+  /** The session caches its plans while the tables are still small. */
+  @Test
+  void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
       IntStream.range(0, 12).forEach(i -> pages(connection, "warm" + i));
       Map<String, Integer> few = pages(connection, "few");
@@ -65,28 +140,26 @@ class EnqueueSqlTest {
 
       assertThat(many)
           .allSatisfy(
-              (trip, pages) ->
+              (batch, pages) ->
                   assertThat(pages)
-                      .as(trip)
-                      .isLessThanOrEqualTo(2 * few.getOrDefault(trip, 0) + 50));
+                      .as(batch)
+                      .isLessThanOrEqualTo(2 * few.getOrDefault(batch, 0) + 50));
     }
   }
 
-  private Map<String, Integer> pages(Connection connection, String command) {
+  private Map<String, Integer> pages(Connection connection, String prefix) {
     Map<String, Integer> pages = new TreeMap<>();
-    pages.put("eight new", accept(connection, requests(command, 8)));
-    pages.put("eight known", accept(connection, requests(command, 8)));
+    pages.put("eight new", enqueue(connection, requests(prefix, 8)));
+    pages.put("eight known", enqueue(connection, requests(prefix, 8)));
     return pages;
   }
 
-  /** Returns how many pages of tables and indexes the session has asked for. */
-  private int accept(Connection connection, List<NewWork> works) {
+  /** Returns the number of table and index pages accessed. */
+  private int enqueue(Connection connection, List<NewWork> jobs) {
     try {
       long before = pages(connection);
-      assertThat(
-              new EnqueueCall(database.store(), EnqueueSql.inOwnTransactions(true), works)
-                  .run(connection))
-          .hasSize(works.size());
+      assertThat(new EnqueueCall(database.store(), EnqueueSql.OWN, jobs).run(connection))
+          .hasSize(jobs.size());
       return (int) (pages(connection) - before);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
@@ -103,10 +176,28 @@ class EnqueueSqlTest {
                 + " FROM pg_statio_user_tables WHERE schemaname = 'durable'"));
   }
 
-  private List<NewWork> requests(String command, int count) {
-    return encoder.encode(
-        IntStream.range(0, count)
-            .mapToObj(n -> new Request("tenant-" + n % 4, SEND.request(command + n, "payload")))
-            .toList());
+  private List<NewWork> requests(String prefix, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(n -> job("tenant-" + n % 4, SEND.request(prefix + n, "payload")))
+        .toList();
+  }
+
+  private NewWork job(String scope, WorkRequest<?, ?> request) {
+    return encoder.encode(scope, List.of(request)).get(0);
+  }
+
+  private List<NewWork> inTwentyScopes(String key) {
+    return IntStream.range(0, 20)
+        .mapToObj(
+            n -> job("scope-" + Math.floorMod(n + key.hashCode(), 20), SEND.request(key, "x")))
+        .toList();
+  }
+
+  private List<OperationResult<Enqueued>> run(DataSource source, List<NewWork> jobs)
+      throws SQLException {
+    try (Connection connection = source.getConnection()) {
+      var results = new EnqueueCall(database.store(), EnqueueSql.OWN, jobs).run(connection);
+      return jobs.stream().map(job -> Objects.requireNonNull(results.get(job.id()))).toList();
+    }
   }
 }

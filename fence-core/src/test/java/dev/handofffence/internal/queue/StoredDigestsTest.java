@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The fingerprint of a request and the key of its contract are kept for years. */
+/** Fingerprints and contract keys are persisted and must remain stable. */
 class StoredDigestsTest {
 
   private static final PayloadCodec<String> TEXT = PayloadCodecs.text();
@@ -27,11 +27,12 @@ class StoredDigestsTest {
       contract("name", TEXT, ProviderSafety.IDEMPOTENT);
 
   @Test
-  void digests_areThoseOfTheFirstRelease() {
+  void digests_areStable() {
     assertThat(fingerprint(BASE, "payload"))
         .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
     assertThat(key(BASE)).isEqualTo(-7758570691974632167L);
-    assertThat(new ContractTerms(BASE, Optional.of(plan(3))).key()).isEqualTo(7052015777992817941L);
+    assertThat(new ContractRow(BASE, Optional.of(schedule(3))).key())
+        .isEqualTo(7052015777992817941L);
   }
 
   @Test
@@ -45,9 +46,9 @@ class StoredDigestsTest {
         .doesNotHaveDuplicates();
   }
 
-  /** A command that is repeated after a deployment is still the same command. */
+  /** A request repeated after a deployment must still be a duplicate. */
   @Test
-  void fingerprint_doesNotCoverHowTheLibraryTries() {
+  void fingerprint_ignoresPolicies() {
     WorkRequest<String, String> later =
         contract("name", TEXT, ProviderSafety.RECONCILE_BEFORE_RETRY)
             .version(2)
@@ -58,7 +59,7 @@ class StoredDigestsTest {
             .request("key", "payload")
             .priority(9)
             .deadline(Instant.parse("2030-01-01T00:00:00Z"))
-            .retryPolicy(plan(2));
+            .retryPolicy(schedule(2));
 
     assertThat(fingerprint(later)).isEqualTo(fingerprint(BASE, "payload"));
   }
@@ -86,12 +87,12 @@ class StoredDigestsTest {
                     BASE.notifyOnCompletion())
                 .map(StoredDigestsTest::key),
             Stream.of(
-                    plan(1),
-                    plan(2),
+                    schedule(1),
+                    schedule(2),
                     RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(Duration.ofDays(2)),
                     RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofSeconds(61)))
                         .maxAge(Duration.ofDays(1)))
-                .map(plan -> new ContractTerms(BASE, Optional.of(plan)).key()));
+                .map(schedule -> new ContractRow(BASE, Optional.of(schedule)).key()));
 
     assertThat(keys).hasSize(19).doesNotHaveDuplicates();
   }
@@ -106,14 +107,14 @@ class StoredDigestsTest {
     return WorkContract.of(name, payload, TEXT, safety).retryPolicy(RETRY);
   }
 
-  private static RetryPolicy plan(int attempts) {
+  private static RetryPolicy schedule(int attempts) {
     return RetryPolicy.schedule(
             Stream.iterate(Duration.ZERO, d -> d.plusSeconds(60)).limit(attempts).toList())
         .maxAge(Duration.ofDays(1));
   }
 
   private static long key(WorkContract<?, ?> definition) {
-    return new ContractTerms(definition, Optional.empty()).key();
+    return new ContractRow(definition, Optional.empty()).key();
   }
 
   private static String fingerprint(WorkContract<String, String> contract, String payload) {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.WorkQueue;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
@@ -79,8 +80,7 @@ final class SoakContext implements AutoCloseable {
     deployment.incrementAndGet();
   }
 
-  Enqueuer enqueuer() {
-    return new Enqueuer(store, applications, EnqueueLimits.standard(), true);
+  WorkQueue queue() { var active = store; return WorkQueue.builder(applications).storeId(active.storeId()).epoch(active.epoch()).build();
   }
 
   WorkOperator operator() {

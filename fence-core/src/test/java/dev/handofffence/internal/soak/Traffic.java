@@ -1,5 +1,7 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.EnqueueResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
@@ -51,7 +53,7 @@ final class Traffic {
   int run() {
     while (!stopped) {
       if (pending() < MAX_PENDING) {
-        accept(Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
+        enqueue(context.anyScope(random), Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
       }
       Retries.pause(100);
     }
@@ -64,61 +66,44 @@ final class Traffic {
             Integer.parseInt(context.database.queryValue("SELECT count(*) FROM durable.dispatch")));
   }
 
-  private Request request() {
+  private WorkRequest<String, String> request() {
     String name = "notice-" + ++made;
     ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
     WorkRequest<String, String> request =
         SoakWork.definition(safety, context.deployment())
             .request(name, name)
             .priority(random.nextInt(10));
-    return new Request(
-        context.anyScope(random),
+    return 
         switch (random.nextInt(10)) {
           case 0 -> request.delay(Duration.ofMillis(random.nextInt(2_000)));
           case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
           case 2 -> request.retryPolicy(PLAN);
-          default -> request;
-        });
+          default -> request; };
   }
 
   /** Repeats some requests so that the checker can compare the results. */
-  private void accept(List<Request> requests) {
-    for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
-      List<OperationResult<Enqueued>> answers = answers(requests);
-      for (int i = 0; i < requests.size(); i++) {
-        if (answers.get(i).isSuccess()) {
-          write(requests.get(i), answers.get(i).orElseThrow().workId());
-        }
-      }
-    }
-  }
+  private void enqueue(String scope, List<WorkRequest<String, String>> requests) {
+for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
+List<EnqueueResult> results = send(scope, requests);
+for (int i = 0; i < results.size(); i++) { record(scope, requests.get(i), results.get(i).workId()); }
+}
+}
 
-  private void write(Request request, UUID work) {
-    context.observations.enqueued(
-        request.scope() + "/" + request.work().contract().name() + "/" + request.work().key(),
-        work,
-        request.work().delay(),
-        request.work().deadline().orElse(null));
-    context.enqueuedJobs.add(new SoakContext.EnqueuedJob(request.scope(), work));
-  }
+private void record(String scope, WorkRequest<?, ?> request, UUID work) {
+context.observations.enqueued(scope + "/" + request.contract().name() + "/" + request.key(), work, request.delay(), request.deadline().orElse(null));
+context.enqueuedJobs.add(new SoakContext.EnqueuedJob(scope, work));
+}
 
-  /** Enqueues in the active epoch, tolerating refusals that injected faults explain. */
-  private List<OperationResult<Enqueued>> answers(List<Request> requests) {
-    List<OperationResult<Enqueued>> answers = retry(requests);
-    while (answers.contains(OperationResult.<Enqueued>failure(Problem.EPOCH_MISMATCH))) {
-      Retries.pause(50);
-      answers = retry(requests);
-    }
-    for (OperationResult<Enqueued> answer : answers) {
-      if (answer instanceof OperationResult.Failure<Enqueued> refused
-          && !EXPLAINED.contains(refused.problem())) {
-        throw new AssertionError("Acceptance was refused: " + refused.problem());
-      }
-    }
-    return answers;
-  }
-
-  private List<OperationResult<Enqueued>> retry(List<Request> requests) {
-    return Retries.retry(() -> context.enqueuer().enqueueAll(requests));
-  }
+/** Enqueues in the active epoch. Returns no results if an injected fault rejects the batch. */
+private List<EnqueueResult> send(String scope, List<WorkRequest<String, String>> requests) {
+while (true) {
+try {
+return Retries.retry(() -> context.queue().scope(scope).enqueueAllAndCommit(requests));
+} catch (FenceException e) {
+if (EXPLAINED.contains(e.problem())) { return List.of(); }
+if (e.problem() != Problem.EPOCH_MISMATCH) { throw e; }
+Retries.pause(50);
+}
+}
+}
 }

@@ -17,7 +17,7 @@ final class Rails {
    * the end).
    */
   static final String POOLED_TESTS =
-      "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,EnqueueMatrixTest,"
+      "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
           + "WorkerLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
           + "TenantsTest,WorkerWakeTest#workerWithoutNotifications_polls,"

@@ -1,0 +1,44 @@
+package dev.handofffence.internal.codec;
+
+import static java.util.Comparator.comparing;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Sorts sets and maps so that their serialized form does not depend on iteration order.
+ *
+ * @param json serializes an element or key deterministically
+ */
+record CanonicalOrder(Function<Object, String> json) {
+
+  private record Entry<T>(String text, T value) {}
+
+  List<?> of(Set<?> set) {
+    return sorted(set, element -> element);
+  }
+
+  Map<?, ?> of(Map<?, ?> map) {
+    Map<Object, Object> ordered = new LinkedHashMap<>();
+    sorted(map.entrySet(), Map.Entry::getKey)
+        .forEach(entry -> ordered.put(entry.getKey(), entry.getValue()));
+    return ordered;
+  }
+
+  private <T> List<T> sorted(Collection<? extends T> values, Function<T, Object> orderedBy) {
+    return values.stream()
+        .map(value -> new Entry<T>(text(orderedBy.apply(value)), value))
+        .sorted(comparing(Entry::text))
+        .map(Entry::value)
+        .toList();
+  }
+
+  /** Returns a sort key. The prefix keeps other types from colliding with strings. */
+  private String text(Object value) {
+    return value instanceof String string ? string : '\0' + json.apply(value);
+  }
+}

@@ -1,0 +1,157 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.DatabaseRoles;
+import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** Documented bounds are inclusive, and values outside them cause DUR100. */
+class DocumentedLimitsTest {
+
+  private static final Duration MILLI = Duration.ofMillis(1);
+  private static final Duration NANO = Duration.ofNanos(1);
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final Duration YEAR = Duration.ofDays(366);
+  private static final WorkContract<String, String> CONTRACT =
+      WorkContract.of("n", String.class, String.class, ProviderSafety.IDEMPOTENT);
+
+  static Stream<Named<ThrowingCallable>> within() {
+    return Stream.of(
+        Named.of("one attempt", () -> RetryPolicy.maxAttempts(1)),
+        Named.of("a million attempts", () -> RetryPolicy.maxAttempts(1_000_000)),
+        Named.of("equal delays", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, MILLI)),
+        Named.of("a year's delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR)),
+        Named.of("minimum maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(MILLI)),
+        Named.of("maximum maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(10))),
+        Named.of(
+            "minimum lease",
+            () -> CONTRACT.timeout(Duration.ofMillis(100)).leaseDuration(Duration.ofMillis(100))),
+        Named.of("maximum lease", () -> CONTRACT.timeout(Duration.ofDays(30)).leaseDuration(DAY)),
+        Named.of(
+            "long decision", () -> decision("a".repeat(200), "b".repeat(2000), "c".repeat(150))),
+        Named.of("minimum windows", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7))),
+        Named.of("long role", () -> DatabaseRoles.of("a".repeat(63), "b", "c")),
+        Named.of("minimum poll interval", () -> polling(MILLI, MILLI)),
+        Named.of("polling hourly", () -> polling(HOUR, HOUR)),
+        Named.of("fast heartbeat", () -> worker().heartbeatInterval(Duration.ofMillis(100))),
+        Named.of("no draining", () -> worker().drainTimeout(Duration.ZERO)),
+        Named.of("256 offsets", () -> schedule(offsets(256), Duration.ofSeconds(256))));
+  }
+
+  static Stream<Named<ThrowingCallable>> beyond() {
+    return Stream.of(
+        Named.of("no attempt", () -> RetryPolicy.maxAttempts(0)),
+        Named.of("too many attempts", () -> RetryPolicy.maxAttempts(1_000_001)),
+        Named.of("no delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI.minus(NANO), MILLI)),
+        Named.of("a long delay", () -> RetryPolicy.maxAttempts(2).backoff(MILLI, YEAR.plus(NANO))),
+        Named.of("shrinking delays", () -> RetryPolicy.maxAttempts(2).backoff(HOUR, MILLI)),
+        Named.of("no maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(Duration.ZERO)),
+        Named.of("a long maxAge", () -> RetryPolicy.maxAttempts(2).maxAge(YEAR.multipliedBy(11))),
+        Named.of("a short lease", () -> CONTRACT.leaseDuration(Duration.ofMillis(99))),
+        Named.of(
+            "a long lease",
+            () -> CONTRACT.timeout(DAY.multipliedBy(2)).leaseDuration(DAY.plus(NANO))),
+        Named.of(
+            "a lease above the timeout",
+            () -> CONTRACT.timeout(HOUR).leaseDuration(HOUR.plus(NANO))),
+        Named.of("a long timeout", () -> CONTRACT.timeout(Duration.ofDays(31))),
+        Named.of("a long actor", () -> decision("a".repeat(201), "b", "c")),
+        Named.of("a long reason", () -> decision("a", "b".repeat(2001), "c")),
+        Named.of("a long id", () -> decision("a", "b", "c".repeat(151))),
+        Named.of("no actor", () -> decision("", "b", "c")),
+        Named.of("an empty list", () -> list(0)),
+        Named.of("too long a list", () -> list(1_001)),
+        Named.of("a short window", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
+        Named.of("short key TTL", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7).minus(NANO))),
+        Named.of(
+            "key TTL not above job TTL",
+            () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
+        Named.of("no states", () -> retention().onlyStates(Set.of())),
+        Named.of("open states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
+        Named.of("empty role name", () -> DatabaseRoles.of("a", "", "c")),
+        Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
+        Named.of("a role twice", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
+        Named.of("no poll interval", () -> polling(Duration.ZERO, MILLI)),
+        Named.of("shrinking poll intervals", () -> polling(HOUR, MILLI)),
+        Named.of("a long poll interval", () -> polling(MILLI, HOUR.plus(NANO))),
+        Named.of("empty worker name", () -> worker().name("")),
+        Named.of("a long name", () -> worker().name("x".repeat(201))),
+        Named.of("long heartbeat interval", () -> worker().heartbeatInterval(HOUR)),
+        Named.of("a long drain", () -> worker().drainTimeout(DAY.plus(NANO))),
+        Named.of("no offsets", () -> schedule(List.of(), HOUR)),
+        Named.of("257 offsets", () -> schedule(offsets(257), HOUR)),
+        Named.of("a late start", () -> schedule(List.of(MILLI), HOUR)),
+        Named.of("equal offsets", () -> schedule(List.of(Duration.ZERO, MILLI, MILLI), HOUR)),
+        Named.of("nanoseconds", () -> schedule(List.of(Duration.ZERO, NANO), HOUR)),
+        Named.of(
+            "a schedule beyond the maxAge", () -> schedule(List.of(Duration.ZERO, HOUR), HOUR)),
+        Named.of(
+            "a schedule of decades",
+            () -> schedule(List.of(Duration.ZERO), Duration.ofDays(3_661))));
+  }
+
+  @ParameterizedTest
+  @MethodSource("within")
+  void boundaryValue_isValid(ThrowingCallable call) {
+    assertThatCode(call).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @MethodSource("beyond")
+  void valueOutOfRange_isRejected(ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOf(FenceException.class)
+        .hasMessageStartingWith("DUR100")
+        .hasMessageNotContaining(Problem.INVALID_REQUEST.fix());
+  }
+
+  private static Worker.Builder worker() {
+    return Worker.builder(
+        WorkQueue.builder(new PGSimpleDataSource())
+            .storeId(UUID.randomUUID())
+            .epoch(UUID.randomUUID())
+            .build());
+  }
+
+  private static Worker.Builder polling(Duration fastest, Duration slowest) {
+    return worker().pollInterval(fastest, slowest);
+  }
+
+  private static RetryPolicy schedule(List<Duration> offsets, Duration maxAge) {
+    return RetryPolicy.schedule(offsets).maxAge(maxAge);
+  }
+
+  private static RetentionPolicy retention() {
+    return RetentionPolicy.of(DAY, YEAR);
+  }
+
+  /** Validation fails before a database is needed. */
+  private static List<WorkView> list(int limit) {
+    return WorkOperator.of(new PGSimpleDataSource()).list(WorkFilter.all(), limit);
+  }
+
+  private static AuditInfo decision(String actor, String reason, String id) {
+    return AuditInfo.reason(reason).actor(actor).commandId(id);
+  }
+
+  private static List<Duration> offsets(int number) {
+    return Stream.iterate(Duration.ZERO, last -> last.plusSeconds(1)).limit(number).toList();
+  }
+}

@@ -1,0 +1,151 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.worker.Worker;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.awaitility.Awaitility;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.jdbc.datasource.AbstractDataSource;
+
+/** Ten connections suffice for eight executors, audit no thread holds two. */
+@Timeout(300)
+class SmallPoolTest {
+
+  private static final int ORDERS = 40;
+
+  private final SingleRoleDatabase owner = new SingleRoleDatabase();
+  private final HikariDataSource pool = pool(owner.dataSource());
+  private final WatchedPool watched = new WatchedPool(pool);
+
+  @AfterEach
+  void close() {
+    pool.close();
+    owner.close();
+  }
+
+  @Test
+  void threads_holdAtMostOneConnectionAndNoneDuringSend() throws Exception {
+    WorkQueue queue = WorkQueue.of(watched);
+    ChargeCard executor = new ChargeCard();
+    try (Worker worker = Worker.builder(queue).register(executor).concurrency(8).start()) {
+      Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> worker.health().isHealthy());
+      watched.watch();
+      DSLContext db = DSL.using(watched, SQLDialect.POSTGRES);
+      for (int i = 0; i < ORDERS; i++) {
+        String key = "order-" + i;
+        db.transaction(tx -> queue.in(tx).enqueue(executor.contract().request(key, "a note")));
+      }
+
+      assertThat(executor.completions.await(300, TimeUnit.SECONDS)).isTrue();
+    }
+    assertThat(watched.violations).isEmpty();
+    assertThat(executor.sent).doesNotHaveDuplicates().hasSize(ORDERS);
+  }
+
+  private final class ChargeCard
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+
+    private final WorkContract<String, String> contract =
+        Application.contract(ProviderSafety.PROVIDER_KEYED).notifyOnCompletion();
+    private final List<String> sent = new CopyOnWriteArrayList<>();
+    private final CountDownLatch completions = new CountDownLatch(ORDERS);
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> Boolean.TRUE.equals(tx.fetchValue("SELECT true")))
+          .thenSend(
+              key -> {
+                watched.requireNone("a send");
+                sent.add(work.key());
+                return "sent";
+              });
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      completions.countDown();
+    }
+  }
+
+  /** Tracks the number of connections held by each thread. */
+  private static final class WatchedPool extends AbstractDataSource {
+
+    private final DataSource target;
+    private final ThreadLocal<Integer> held = ThreadLocal.withInitial(() -> 0);
+    private final List<String> violations = new CopyOnWriteArrayList<>();
+    private volatile boolean watches;
+
+    WatchedPool(DataSource target) {
+      this.target = target;
+    }
+
+    /** Starts checking. Call after the worker has opened its long-lived connections. */
+    void watch() {
+      watches = true;
+    }
+
+    void requireNone(String who) {
+      if (watches && held.get() > 0) {
+        violations.add(who + " on " + Thread.currentThread().getName());
+      }
+    }
+
+    @Override
+    public Connection getConnection() throws SQLException {
+      requireNone("a second connection");
+      Connection connection = target.getConnection();
+      AtomicBoolean isHeld = new AtomicBoolean(true);
+      held.set(held.get() + 1);
+      return (Connection)
+          Proxy.newProxyInstance(
+              Connection.class.getClassLoader(),
+              new Class<?>[] {Connection.class},
+              (proxy, method, arguments) -> {
+                if (method.getName().equals("close") && isHeld.getAndSet(false)) {
+                  held.set(held.get() - 1);
+                }
+                try {
+                  return method.invoke(connection, arguments);
+                } catch (InvocationTargetException e) {
+                  throw e.getCause();
+                }
+              });
+    }
+
+    @Override
+    public Connection getConnection(String user, String password) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  private static HikariDataSource pool(DataSource dataSource) {
+    HikariConfig config = new HikariConfig();
+    config.setDataSource(dataSource);
+    config.setMaximumPoolSize(10);
+    return new HikariDataSource(config);
+  }
+}

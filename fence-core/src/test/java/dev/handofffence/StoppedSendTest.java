@@ -1,0 +1,166 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Application.Executor;
+import dev.handofffence.fixture.ApplicationSchema;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jooq.Configuration;
+import org.jooq.TransactionalCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Behavior between the handoff callback and the provider call. */
+@Timeout(300)
+class StoppedSendTest {
+
+  private static final WorkContract<String, String> ONE_ATTEMPT =
+      Application.contract(ProviderSafety.MANUAL_RESOLUTION)
+          .retryPolicy(RetryPolicy.maxAttempts(1));
+
+  private static Application application;
+
+  @BeforeAll
+  static void open() {
+    application = new Application();
+  }
+
+  @AfterAll
+  static void close() {
+    application.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    application.sent.clear();
+  }
+
+  /** A shutdown at this point must not fail the job. */
+  @Test
+  void workerThatStopsAfterTheCommit_sendsNothingAndCostsNoAttempt() throws Exception {
+    UUID work = application.store.enqueue(ONE_ATTEMPT);
+    CountDownLatch committed = new CountDownLatch(1);
+    CountDownLatch stopped = new CountDownLatch(1);
+    Worker.Builder worker =
+        worker(
+            () -> {
+              committed.countDown();
+              stopped.await();
+              return true;
+            },
+            given -> {
+              given.cancellation().onCancel(stopped::countDown);
+              return given.handOff(tx -> true).thenSend(application::send);
+            });
+
+    Worker running = worker.drainTimeout(Duration.ofMillis(1)).start();
+    committed.await();
+    running.close();
+
+    assertThat(application.sent).isEmpty();
+    assertThat(application.store.state(work)).isEqualTo("ready");
+    worker(() -> true, given -> given.handOff(tx -> true).thenSend(application::send))
+        .runOnce(1, Duration.ofMinutes(5));
+    assertThat(application.sent).containsExactly(work);
+  }
+
+  /** Simulates a second thread that starts a handoff after the first has committed. */
+  @Test
+  void handoffBetweenAnotherAndItsSend_isRejected() {
+    AtomicReference<WorkContext<String, String>> attempt = new AtomicReference<>();
+    application.store.enqueue(ONE_ATTEMPT);
+
+    worker(
+            () ->
+                assertThatThrownBy(
+                        () ->
+                            Objects.requireNonNull(attempt.get())
+                                .handOff(tx -> true)
+                                .thenSend(application::send))
+                    .isInstanceOf(FenceException.class)
+                    .hasMessageContaining("DUR125"),
+            given -> {
+              attempt.set(given);
+              return given.handOff(tx -> true).thenSend(application::send);
+            })
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(application.sent).hasSize(1);
+  }
+
+  /** Simulates Hibernate, which flushes modified entities on commit. */
+  @Test
+  void deferredWriteOfDeniedHandoff_isRolledBack() {
+    AtomicBoolean isChanged = new AtomicBoolean();
+    TransactionRunner late =
+        new TransactionRunner() {
+          private final TransactionRunner own = application.jooqTransactions();
+
+          @Override
+          public <T> T inNewTransaction(TransactionalCallable<T> body) {
+            return own.inNewTransaction(
+                tx -> {
+                  T result = body.run(tx);
+                  flush(tx);
+                  return result;
+                });
+          }
+
+          @Override
+          public void flush(Configuration transaction) {
+            if (isChanged.getAndSet(false)) {
+              transaction.dsl().connection(c -> ApplicationSchema.mark(c, "late"));
+            }
+          }
+        };
+
+    application.attempt(
+        application.queue(late),
+        Application.contract(ProviderSafety.PROVIDER_KEYED),
+        work ->
+            work.handOff(
+                    tx -> {
+                      isChanged.set(true);
+                      return false;
+                    })
+                .thenSend(application::send));
+
+    assertThat(application.tables.isMarked("late")).isFalse();
+    assertThat(application.sent).isEmpty();
+  }
+
+  /** Returns a worker that runs a hook between the commit and the provider call. */
+  private static Worker.Builder worker(Callable<?> afterTheCommit, Body<String, String> body) {
+    WorkListener listener =
+        new WorkListener() {
+          @Override
+          public void onHandoff(Event event) {
+            try {
+              afterTheCommit.call();
+            } catch (Exception e) {
+              throw new IllegalStateException(e);
+            }
+          }
+        };
+    WorkQueue queue =
+        WorkQueue.builder(application.store.database.runtime())
+            .listener(listener)
+            .build()
+            .scope(Store.SCOPE);
+    return application.worker(queue, new Executor<>(ONE_ATTEMPT, body));
+  }
+}

@@ -1,0 +1,146 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.fixture.Application;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.DSLContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Two payload versions run side by side during a rolling deployment. */
+@Timeout(300)
+class VersionsTest {
+
+  private static Application application;
+
+  private final String name = "charge-" + UUID.randomUUID();
+  private final WorkContract<Charge, String> version1 =
+      WorkContract.of(name, Charge.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+          .notifyOnCompletion();
+  private final WorkContract<ChargeIn, String> version2 =
+      WorkContract.of(name, ChargeIn.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+          .notifyOnCompletion()
+          .version(2)
+          .upgrade(1, Charge.class, old -> new ChargeIn(old.cents, "EUR"));
+
+  record Charge(long cents) {}
+
+  record ChargeIn(long cents, String currency) {}
+
+  @BeforeAll
+  static void open() {
+    application = new Application();
+  }
+
+  @AfterAll
+  static void close() {
+    application.close();
+  }
+
+  /** Records the payloads passed to each callback. */
+  private static final class Charging<P>
+      implements WorkExecutor<P, String>,
+          WorkReconciler<P, String>,
+          WorkCompletionHandler<P, String> {
+
+    private final WorkContract<P, String> contract;
+    private final List<P> sent = new CopyOnWriteArrayList<>();
+    private final List<P> reconciled = new CopyOnWriteArrayList<>();
+    private final List<P> completions = new CopyOnWriteArrayList<>();
+    private volatile boolean dropsResponses;
+
+    Charging(WorkContract<P, String> contract) {
+      this.contract = contract;
+    }
+
+    @Override
+    public WorkContract<P, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<P, String> work) {
+      return work.handOff(tx -> true)
+          .thenSend(
+              key -> {
+                sent.add(work.payload());
+                if (dropsResponses) {
+                  throw new IllegalStateException("no response");
+                }
+                return "sent";
+              });
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<P, String> work, CancellationToken cancellation) {
+      reconciled.add(work.payload());
+      return Evidence.applied("found");
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<P, String> work) {
+      completions.add(work.payload());
+    }
+  }
+
+  @Test
+  void oldVersion_isProcessedByNewWorkers() {
+    Charging<ChargeIn> worker = new Charging<>(version2);
+    application.queue().enqueueAndCommit(version1.request(name, new Charge(100)));
+
+    run(worker);
+
+    assertThat(worker.sent).containsExactly(new ChargeIn(100, "EUR"));
+    assertThat(worker.completions).containsExactly(new ChargeIn(100, "EUR"));
+    assertThat(application.queue().find(version2, name).orElseThrow().payload())
+        .isEqualTo(new ChargeIn(100, "EUR"));
+  }
+
+  @Test
+  void newVersion_isSkippedByOldWorkers() {
+    Charging<Charge> oldWorker = new Charging<>(version1);
+    Charging<ChargeIn> newWorker = new Charging<>(version2);
+    application.queue().enqueueAndCommit(version2.request(name, new ChargeIn(100, "USD")));
+
+    run(oldWorker);
+    assertThat(application.queue().find(version2, name).orElseThrow().state())
+        .isEqualTo(WorkState.READY);
+    assertThatThrownBy(() -> application.queue().find(version1, name))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContaining("DUR109");
+    run(newWorker);
+    run(oldWorker);
+
+    assertThat(oldWorker.sent).isEmpty();
+    assertThat(oldWorker.completions).isEmpty();
+    assertThat(newWorker.completions).containsExactly(new ChargeIn(100, "USD"));
+  }
+
+  @Test
+  void ambiguousOldVersion_isReconciledByNewWorkers() {
+    Charging<Charge> oldWorker = new Charging<>(version1);
+    oldWorker.dropsResponses = true;
+    Charging<ChargeIn> newWorker = new Charging<>(version2);
+    application.queue().enqueueAndCommit(version1.request(name, new Charge(100)));
+    application.worker(oldWorker).runOnce(1, Duration.ofMinutes(5));
+
+    application.store.database.execute(
+        "UPDATE durable.dispatch SET reconcile_at = clock_timestamp() WHERE reconcile_at IS NOT NULL");
+    run(newWorker);
+
+    assertThat(newWorker.sent).isEmpty();
+    assertThat(newWorker.reconciled).containsExactly(new ChargeIn(100, "EUR"));
+    assertThat(application.queue().find(version2, name).orElseThrow().result()).contains("found");
+  }
+
+  private static void run(WorkExecutor<?, ?> executor) {
+    application.worker(executor).runOnce(100, Duration.ofMinutes(5));
+  }
+}

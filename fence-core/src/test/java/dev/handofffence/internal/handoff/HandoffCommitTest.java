@@ -1,0 +1,144 @@
+package dev.handofffence.internal.handoff;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Application.Attempted;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.testing.WireFault;
+import dev.handofffence.testing.WirePoint;
+import dev.handofffence.testing.WireProxy;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** In a library-managed transaction, the commit shares a round trip with the final checks. */
+@Timeout(300)
+class HandoffCommitTest {
+
+  /** Two round roundTrips for the fence and one for the callback. */
+  private static final int ROUND_TRIPS = 3;
+
+  private static Application application;
+  private static WireProxy proxy;
+
+  @BeforeAll
+  static void open() {
+    application = new Application();
+    proxy = application.store.database.proxy();
+    application.store.database.execute(
+        """
+        CREATE TABLE app.pair (
+          name text PRIMARY KEY,
+          other text REFERENCES app.pair DEFERRABLE INITIALLY DEFERRED);
+        GRANT ALL ON app.pair TO %s
+        """
+            .formatted(DurableDatabase.RUNTIME));
+  }
+
+  @AfterAll
+  static void close() {
+    proxy.close();
+    application.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    application.sent.clear();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "prepareThreshold=5",
+        "prepareThreshold=0",
+        "preferQueryMode=extendedForPrepared",
+        "options=-c default_transaction_isolation=serializable"
+      })
+  void handoff_takesTwoRoundTripsIncludingCommit(String option) throws SQLException {
+    assertTwoRoundTrips(option);
+  }
+
+  @Tag("autosave")
+  @ParameterizedTest
+  @ValueSource(strings = {"autosave=always", "autosave=conservative"})
+  void handoff_takesTwoRoundTripsWithAutosave(String option) throws SQLException {
+    assertTwoRoundTrips(option);
+  }
+
+  private static void assertTwoRoundTrips(String option) throws SQLException {
+    long toConnect = roundTrips(() -> proxied(option).getConnection().close());
+
+    long all =
+        roundTrips(
+            () ->
+                assertThat(attempt(tx -> Application.record(tx, option), option).exit())
+                    .isEqualTo(WorkExit.succeeded("sent")));
+
+    assertThat(all - toConnect).isEqualTo(ROUND_TRIPS);
+    assertThat(application.tables.isRecorded(option)).isTrue();
+    assertThat(application.sent).hasSize(1);
+  }
+
+  private static long roundTrips(WireProxy.Exchange<SQLException> exchange) throws SQLException {
+    return proxy.count(exchange).roundTrips();
+  }
+
+  @Test
+  void failedCommit_sendsNothing() {
+    Attempted attempted =
+        attempt(tx -> tx.execute("INSERT INTO app.pair VALUES ('a', 'nobody')") == 1);
+
+    assertNothingSent(attempted);
+    assertThat(application.store.database.queryValue("SELECT count(*) FROM app.pair"))
+        .isEqualTo("0");
+  }
+
+  @Test
+  void lostCommitResponse_sendsNothing() {
+    try (WireFault lost = proxy.cut(WirePoint.after("COMMIT"))) {
+      assertNothingSent(attempt(tx -> Application.record(tx, "committed")));
+      assertThat(lost.isReached()).isTrue();
+    }
+    assertThat(application.tables.isRecorded("committed")).isTrue();
+  }
+
+  private static void assertNothingSent(Attempted attempted) {
+    assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
+    assertThat(application.sent).isEmpty();
+    assertThat(application.store.state(attempted.work())).isEqualTo("ready");
+  }
+
+  private interface Callback {
+    boolean run(DSLContext transaction);
+  }
+
+  /** Runs an attempt and routes only its handoff through the proxy. */
+  private static Attempted attempt(Callback callback, String... options) {
+    DataSource proxied = proxied(options);
+    return application.attempt(
+        WorkQueue.builder(application.store.database.runtime())
+            .transactions(new OwnTransactions(proxied))
+            .allowEndpoint(((PGSimpleDataSource) proxied).getUrl())
+            .build(),
+        Application.contract(ProviderSafety.MANUAL_RESOLUTION),
+        work -> work.handOff(callback::run).thenSend(application::send));
+  }
+
+  private static DataSource proxied(String... options) {
+    return application.store.database.through(proxy, DurableDatabase.RUNTIME, options);
+  }
+}

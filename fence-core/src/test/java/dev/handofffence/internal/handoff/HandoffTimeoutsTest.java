@@ -1,0 +1,170 @@
+package dev.handofffence.internal.handoff;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Application.Attempted;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.jdbc.OwnTransactions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Timeouts of handoff transactions that the library begins, directly or through a framework. */
+@Timeout(300)
+class HandoffTimeoutsTest {
+
+  private static Application application;
+  private Connection connection;
+  private DSLContext session;
+
+  @BeforeAll
+  static void open() {
+    application = new Application();
+  }
+
+  @AfterAll
+  static void close() {
+    application.close();
+  }
+
+  @BeforeEach
+  void connect() throws SQLException {
+    application.sent.clear();
+    connection = application.store.database.runtime().getConnection();
+    session = DSL.using(connection, SQLDialect.POSTGRES);
+    session.execute(
+        "SET lock_timeout = 0; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0");
+  }
+
+  @AfterEach
+  void disconnect() throws SQLException {
+    connection.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unboundedSession_getsTheDefaultsForOneTransaction(boolean framework) {
+    assertThat(timeoutsInHandoff(queue(framework))).isEqualTo("10s 30s 1min");
+    assertThat(timeouts(session)).isEqualTo("0 0 0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void sessionValues_applyUnlessOverridden(boolean framework) {
+    session.execute("SET lock_timeout = '2min'; SET statement_timeout = '3min'");
+    var queue = queue(framework).handoffStatementTimeout(Duration.ofMinutes(4));
+    assertThat(timeoutsInHandoff(queue)).isEqualTo("2min 4min 1min");
+    assertThat(timeouts(session)).isEqualTo("2min 3min 0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lockTimeout_abortsFenceLockWait(boolean framework) {
+    assertWaitEnds(queue(framework).handoffLockTimeout(Duration.ofMillis(20)), "55P03");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void statementTimeout_abortsFenceLockWait(boolean framework) {
+    session.execute("SET lock_timeout = '2min'");
+    assertWaitEnds(queue(framework).handoffStatementTimeout(Duration.ofMillis(200)), "57014");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void idleTimeout_terminatesStalledSession(boolean framework) {
+    String ended =
+        "SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = "
+            + session.fetchValue("SELECT pg_backend_pid()");
+    WorkContext.Callback stall =
+        tx -> {
+          Waits.until(application.store.database, ended);
+          return true;
+        };
+    assertNothingSent(
+        attempt(
+            queue(framework).handoffIdleTimeout(Duration.ofMillis(100)),
+            work -> work.handOff(stall).thenSend(application::send)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PT0S", "PT-1S", "PT0.0009S", "PT30S", "P2D"})
+  void invalidLockTimeout_isRejected(Duration timeout) {
+    assertThatThrownBy(() -> queue(false).handoffLockTimeout(timeout).build())
+        .isInstanceOf(FenceException.class)
+        .hasMessageContainingAll("handoffLockTimeout must be", "but was");
+  }
+
+  private static void assertWaitEnds(WorkQueue.Builder queue, String sqlState) {
+    try (CapturedLog log = CapturedLog.start()) {
+      assertNothingSent(
+          attempt(
+              queue,
+              work -> {
+                try (CompetingTransaction blocker =
+                    CompetingTransaction.open(application.store.database)) {
+                  blocker.holdEpoch();
+                  return work.handOff(tx -> true).thenSend(application::send);
+                }
+              }));
+      assertThat(log.text()).contains(sqlState);
+    }
+  }
+
+  private static void assertNothingSent(Attempted attempted) {
+    assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
+    assertThat(application.sent).isEmpty();
+    assertThat(application.store.state(attempted.work())).isEqualTo("ready");
+  }
+
+  private WorkQueue.Builder queue(boolean framework) {
+    return WorkQueue.builder(application.store.database.runtime())
+        .transactions(
+            framework
+                ? session::transactionResult
+                : new OwnTransactions(new SingleConnectionDataSource(connection, true)));
+  }
+
+  private static Attempted attempt(WorkQueue.Builder queue, Body<String, String> body) {
+    return application.attempt(
+        queue.build(), Application.contract(ProviderSafety.MANUAL_RESOLUTION), body);
+  }
+
+  private static String timeoutsInHandoff(WorkQueue.Builder queue) {
+    List<String> seen = new ArrayList<>();
+    attempt(queue, work -> work.handOff(tx -> seen.add(timeouts(tx))).thenSend(application::send));
+    assertThat(application.sent).hasSize(1);
+    return seen.get(0);
+  }
+
+  private static String timeouts(DSLContext dsl) {
+    return "%s %s %s"
+        .formatted(
+            dsl.fetchValue("SHOW lock_timeout"),
+            dsl.fetchValue("SHOW statement_timeout"),
+            dsl.fetchValue("SHOW idle_in_transaction_session_timeout"));
+  }
+}
