@@ -185,10 +185,7 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(
-          new Mutation(
-              "queue/EnqueueSql",
-              "isTrue(wasInserted)", "noCondition()"));
+      return List.of(new Mutation("queue/EnqueueSql", "isTrue(wasInserted)", "noCondition()"));
     }
   },
 

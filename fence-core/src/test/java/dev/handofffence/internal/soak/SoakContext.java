@@ -1,14 +1,12 @@
 package dev.handofffence.internal.soak;
 
-import dev.handofffence.WorkQueue;
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
 import dev.handofffence.internal.operator.ScopeDisabler;
-import dev.handofffence.internal.queue.EnqueueLimits;
-import dev.handofffence.internal.queue.Enqueuer;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
@@ -80,7 +78,9 @@ final class SoakContext implements AutoCloseable {
     deployment.incrementAndGet();
   }
 
-  WorkQueue queue() { var active = store; return WorkQueue.builder(applications).storeId(active.storeId()).epoch(active.epoch()).build();
+  WorkQueue queue() {
+    var active = store;
+    return WorkQueue.builder(applications).storeId(active.storeId()).epoch(active.epoch()).build();
   }
 
   WorkOperator operator() {

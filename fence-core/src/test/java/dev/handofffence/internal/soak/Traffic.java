@@ -1,14 +1,11 @@
 package dev.handofffence.internal.soak;
 
-import dev.handofffence.FenceException;
 import dev.handofffence.EnqueueResult;
-import dev.handofffence.OperationResult;
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.internal.queue.Enqueued;
-import dev.handofffence.internal.queue.Request;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,7 +50,9 @@ final class Traffic {
   int run() {
     while (!stopped) {
       if (pending() < MAX_PENDING) {
-        enqueue(context.anyScope(random), Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
+        enqueue(
+            context.anyScope(random),
+            Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
       }
       Retries.pause(100);
     }
@@ -73,37 +72,47 @@ final class Traffic {
         SoakWork.definition(safety, context.deployment())
             .request(name, name)
             .priority(random.nextInt(10));
-    return 
-        switch (random.nextInt(10)) {
-          case 0 -> request.delay(Duration.ofMillis(random.nextInt(2_000)));
-          case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
-          case 2 -> request.retryPolicy(PLAN);
-          default -> request; };
+    return switch (random.nextInt(10)) {
+      case 0 -> request.delay(Duration.ofMillis(random.nextInt(2_000)));
+      case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
+      case 2 -> request.retryPolicy(PLAN);
+      default -> request;
+    };
   }
 
   /** Repeats some requests so that the checker can compare the results. */
   private void enqueue(String scope, List<WorkRequest<String, String>> requests) {
-for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
-List<EnqueueResult> results = send(scope, requests);
-for (int i = 0; i < results.size(); i++) { record(scope, requests.get(i), results.get(i).workId()); }
-}
-}
+    for (int times = random.nextInt(10) == 0 ? 2 : 1; times > 0; times--) {
+      List<EnqueueResult> results = send(scope, requests);
+      for (int i = 0; i < results.size(); i++) {
+        record(scope, requests.get(i), results.get(i).workId());
+      }
+    }
+  }
 
-private void record(String scope, WorkRequest<?, ?> request, UUID work) {
-context.observations.enqueued(scope + "/" + request.contract().name() + "/" + request.key(), work, request.delay(), request.deadline().orElse(null));
-context.enqueuedJobs.add(new SoakContext.EnqueuedJob(scope, work));
-}
+  private void record(String scope, WorkRequest<?, ?> request, UUID work) {
+    context.observations.enqueued(
+        scope + "/" + request.contract().name() + "/" + request.key(),
+        work,
+        request.delay(),
+        request.deadline().orElse(null));
+    context.enqueuedJobs.add(new SoakContext.EnqueuedJob(scope, work));
+  }
 
-/** Enqueues in the active epoch. Returns no results if an injected fault rejects the batch. */
-private List<EnqueueResult> send(String scope, List<WorkRequest<String, String>> requests) {
-while (true) {
-try {
-return Retries.retry(() -> context.queue().scope(scope).enqueueAllAndCommit(requests));
-} catch (FenceException e) {
-if (EXPLAINED.contains(e.problem())) { return List.of(); }
-if (e.problem() != Problem.EPOCH_MISMATCH) { throw e; }
-Retries.pause(50);
-}
-}
-}
+  /** Enqueues in the active epoch. Returns no results if an injected fault rejects the batch. */
+  private List<EnqueueResult> send(String scope, List<WorkRequest<String, String>> requests) {
+    while (true) {
+      try {
+        return Retries.retry(() -> context.queue().scope(scope).enqueueAllAndCommit(requests));
+      } catch (FenceException e) {
+        if (EXPLAINED.contains(e.problem())) {
+          return List.of();
+        }
+        if (e.problem() != Problem.EPOCH_MISMATCH) {
+          throw e;
+        }
+        Retries.pause(50);
+      }
+    }
+  }
 }
