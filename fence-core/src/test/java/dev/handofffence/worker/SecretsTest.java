@@ -12,6 +12,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.Body;
@@ -141,7 +142,15 @@ class SecretsTest {
   void toString_hidesApplicationData() {
     List<Object> values = new CopyOnWriteArrayList<>();
     enqueue(SEND);
-    builder()
+    WorkListener listener =
+        new WorkListener() {
+          @Override
+          public void onAttemptStarted(Event event) {
+            values.add(event);
+          }
+        };
+    Worker.builder(WorkQueue.builder(database.runtime()).listener(listener).build())
+        .dispatcher(database.dispatcher())
         .register(
             Body.executor(
                 SEND,
@@ -164,9 +173,6 @@ class SecretsTest {
             only.withContract("hush").withCode("hush"),
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
-            SCOPE,
-            "hush",
-            "hush",
             details,
             details.work(),
             details.permits(),
@@ -176,7 +182,9 @@ class SecretsTest {
             operator.workers(),
             operator.content(details.work()).orElseThrow()));
 
-    assertThat(values).hasAtLeastOneElementOfType(WorkContext.class);
+    assertThat(values)
+        .hasAtLeastOneElementOfType(WorkContext.class)
+        .hasAtLeastOneElementOfType(WorkListener.Event.class);
     assertThat(values).allSatisfy(value -> assertThat(value.toString()).doesNotContain(MARKER));
   }
 

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
@@ -128,6 +129,7 @@ class WorkerLossTest {
 
   /** The response never arrives, and neither side resets the connection. */
   @Test
+  @Tag("slow")
   void halfOpenConnection_timesOut() {
     try (WireProxy proxy = store.database.proxy()) {
       Worker.Builder builder = newWorker(proxy);

@@ -28,7 +28,14 @@ final class Events {
       Optional<String> code,
       Duration duration,
       Map<String, String> headers)
-      implements WorkListener.Event {}
+      implements WorkListener.Event {
+
+    /** Omits the scope and headers, which may identify a customer. */
+    @Override
+    public String toString() {
+      return "Event[contract=%s, workId=%s, attempt=%d]".formatted(contract, workId, attempt);
+    }
+  }
 
   void started(Attempt attempt) {
     long waited = attempt.work().waitedNanos() + attempt.nanosSinceClaim();
