@@ -129,8 +129,18 @@ final class RunStats implements RunResult {
 
   @Override
   public synchronized String toString() {
-    return "RunResult[claimed=%d, attempts=%d, outcomes=%s, reconciled=%d, stoppedBy=%s]"
-        .formatted(claimed, invoked, outcomes, reconciled, stoppedBy);
+    return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
+            + " suspended=%d, quarantined=%d, reconciled=%d, stoppedBy=%s]")
+        .formatted(
+            claimed,
+            invoked,
+            finished(),
+            succeeded(),
+            retried(),
+            suspended(),
+            count(NextState.LATE),
+            reconciled,
+            stoppedBy);
   }
 
   private int count(NextState next) {
