@@ -117,7 +117,7 @@ CREATE TABLE durable.work
     code            text,
     headers         text[],
     -- The key precedes the contract name so that searches by key or key prefix can use this index.
-    CONSTRAINT work_key_is_used_once UNIQUE (scope_key, idempotency_key, contract_name)
+    CONSTRAINT work_idempotency_key_key UNIQUE (scope_key, idempotency_key, contract_name)
 ) WITH (fillfactor = 100);
 
 -- Made after the other two: of indexes that look equally good, as all three do in an empty table, PostgreSQL takes the youngest.

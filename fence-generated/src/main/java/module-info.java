@@ -1,8 +1,8 @@
 /**
- * jOOQ types of the schema {@code durable}, for the library alone: a generated type in one of its
- * public signatures fails the build.
+ * The jOOQ types of the {@code durable} schema. They are internal to the library; exposing one in
+ * its public API fails the build.
  */
-@SuppressWarnings("module") // The one module these are exported to is built after this one.
+@SuppressWarnings("module") // The target module of these exports is built later.
 module dev.handofffence.generated {
   requires transitive org.jooq;
   requires static transitive org.jspecify;
@@ -18,7 +18,7 @@ module dev.handofffence.generated {
   exports dev.handofffence.generated.type to
       dev.handofffence;
 
-  // jOOQ makes records through their constructor.
+  // jOOQ instantiates records reflectively.
   opens dev.handofffence.generated.tables.records to
       org.jooq;
 }

@@ -3,75 +3,67 @@ package dev.handofffence.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Every entry of the catalog comes out of the public surface, on a real database: a code that
- * nothing gives would be a page without a way to it.
- */
+/** Every documented problem code can be triggered through the public API on a real database. */
 @Timeout(300)
 class EveryProblemTest {
 
-  private final ProblemFixture scene = new ProblemFixture();
-
-  @AfterEach
-  void close() {
-    scene.close();
-  }
+  @AutoClose private final ProblemFixture fixture = new ProblemFixture();
 
   @ParameterizedTest
   @EnumSource
-  void problem_comesOutOfThePublicSurface(Problem problem) throws Exception {
+  void problem_isReachableThroughThePublicApi(Problem problem) throws Exception {
     assertThat(provoke(problem)).isEqualTo(problem);
   }
 
-  /** Without a default: a new entry of the catalog does not compile until it is provoked here. */
+  /** The switch has no default, so a new problem code does not compile without a scenario. */
   private Problem provoke(Problem problem) throws Exception {
     return switch (problem) {
-      case INVALID_REQUEST -> scene.oversizedPayload();
-      case TRANSACTION_REQUIRED -> scene.acceptanceWithoutATransaction();
-      case IDEMPOTENCY_CONFLICT -> scene.sameCommandWithAnotherContent();
-      case STORE_UNAVAILABLE -> scene.databaseThatDoesNotExist();
-      case CLAIM_LOST -> scene.fenceAfter("dispatch", "lease_generation = lease_generation + 1");
-      case LEASE_EXPIRED -> scene.fenceAfter("dispatch", "lease_expires_at = clock_timestamp()");
-      case AMBIGUOUS_OUTCOME -> scene.suspendedByAnExecutorThatThrows();
-      case SCOPE_DISABLED -> scene.acceptanceInADisabledScope();
-      case EPOCH_MISMATCH -> scene.rotationOfAnInactiveEpoch();
-      case CONTRACT_UNAVAILABLE -> scene.suspendedByACodecThatThrows();
-      case WORK_TERMINAL -> scene.cancellationOfCanceledWork();
-      case WORK_NOT_FOUND -> scene.fenceAfter("work", "work_id = gen_random_uuid()");
-      case REVISION_CONFLICT -> scene.cancellationOfAnEarlierRevision();
-      case SCOPE_NOT_FOUND -> scene.disablingOfAnUnknownScope();
-      case STORE_MISMATCH -> scene.acceptanceInAnotherStore();
-      case TRANSITION_REJECTED -> scene.releaseOfReadyWork();
-      case EVIDENCE_REQUIRED -> scene.resolutionWithoutItsResult();
-      case COMMAND_IN_PROGRESS -> scene.cancellationOfLockedWork();
-      case NO_LIVE_INVOCATION -> scene.fenceAfterItsInvocation();
+      case INVALID_REQUEST -> fixture.oversizedPayload();
+      case TRANSACTION_REQUIRED -> fixture.enqueueWithoutATransaction();
+      case IDEMPOTENCY_CONFLICT -> fixture.sameKeyWithAnotherPayload();
+      case STORE_UNAVAILABLE -> fixture.databaseThatDoesNotExist();
+      case CLAIM_LOST -> fixture.fenceAfter("dispatch", "lease_generation = lease_generation + 1");
+      case LEASE_EXPIRED -> fixture.fenceAfter("dispatch", "lease_expires_at = clock_timestamp()");
+      case AMBIGUOUS_OUTCOME -> fixture.suspendedByAnExecutorThatThrows();
+      case SCOPE_DISABLED -> fixture.enqueueInADisabledScope();
+      case EPOCH_MISMATCH -> fixture.enqueueAfterARotation();
+      case CONTRACT_UNAVAILABLE -> fixture.suspendedByACodecThatThrows();
+      case WORK_TERMINAL -> fixture.cancellationOfCanceledWork();
+      case WORK_NOT_FOUND -> fixture.fenceAfter("work", "work_id = gen_random_uuid()");
+      case REVISION_CONFLICT -> fixture.cancellationOfAnEarlierRevision();
+      case SCOPE_NOT_FOUND -> fixture.disablingOfAnUnknownScope();
+      case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
+      case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
+      case EVIDENCE_REQUIRED -> fixture.resolutionWithoutItsResult();
+      case COMMAND_IN_PROGRESS -> fixture.cancellationOfLockedWork();
+      case NO_LIVE_INVOCATION -> fixture.fenceAfterItsInvocation();
       case PERMIT_INVALID ->
-          scene.fenceAfter("permit", "state = 'no_effect', settled_at = clock_timestamp()");
+          fixture.fenceAfter("permit", "state = 'no_effect', settled_at = clock_timestamp()");
       case CANCELLATION_REQUESTED ->
-          scene.fenceAfter("dispatch", "cancel_requested_at = clock_timestamp()");
-      case DEADLINE_PASSED -> scene.acceptanceAfterItsDeadline();
-      case HANDOFF_MISSING -> scene.successWithoutAHandoff();
-      case HANDOFF_MISUSED -> scene.secondHandoffOfAnAttempt();
-      case CALLBACK_VIOLATION -> scene.callbackThatRuns("SET LOCAL search_path = elsewhere");
-      case TRANSACTION_STATE_UNKNOWN -> scene.callbackThatRuns("ROLLBACK");
-      case HANDOFF_NOT_COMMITTED -> scene.handoffThatIsRolledBack();
-      case SCHEMA_MISSING -> scene.schemaAfter("ALTER SCHEMA durable RENAME TO elsewhere");
+          fixture.fenceAfter("dispatch", "cancel_requested_at = clock_timestamp()");
+      case DEADLINE_PASSED -> fixture.enqueueAfterTheDeadline();
+      case HANDOFF_MISSING -> fixture.successWithoutAHandoff();
+      case HANDOFF_MISUSED -> fixture.secondHandoffOfAnAttempt();
+      case CALLBACK_VIOLATION -> fixture.callbackThatRuns("SET LOCAL search_path = elsewhere");
+      case TRANSACTION_STATE_UNKNOWN -> fixture.callbackThatRuns("ROLLBACK");
+      case HANDOFF_NOT_COMMITTED -> fixture.handoffThatIsRolledBack();
+      case SCHEMA_MISSING -> fixture.schemaAfter("ALTER SCHEMA durable RENAME TO elsewhere");
       case SCHEMA_TOO_OLD ->
-          scene.schemaAfter(
+          fixture.schemaAfter(
               "UPDATE durable.store SET schema_version = 0, min_writer_version = 0, min_reader_version = 0");
       case SCHEMA_TOO_NEW ->
-          scene.schemaAfter(
+          fixture.schemaAfter(
               "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
       case SCHEMA_INCONSISTENT ->
-          scene.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
-      case WORKER_STALLED -> scene.hostWhosePassHangs();
-      case STORE_BUSY -> scene.passOverALockedTable();
-      case EXECUTORS_STUCK -> scene.hostWhoseExecutorDoesNotReturn();
+          fixture.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
+      case WORKER_STALLED -> fixture.workerWhosePollHangs();
+      case STORE_BUSY -> fixture.runOnALockedTable();
+      case EXECUTORS_STUCK -> fixture.workerWithAStuckExecutor();
     };
   }
 }

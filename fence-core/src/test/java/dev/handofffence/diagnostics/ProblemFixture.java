@@ -12,7 +12,6 @@ import dev.handofffence.FenceException;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
-import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
@@ -26,8 +25,6 @@ import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
@@ -52,14 +49,14 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** What an application, an operator or a deployer does to get each problem. */
+/** One scenario for each problem code. */
 final class ProblemFixture implements AutoCloseable {
 
   private static final String SCOPE = "shop-1";
   private static final WorkContract<String, String> SEND =
       Store.definition(ProviderSafety.MANUAL_RESOLUTION);
 
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final DurableDatabase database = DurableDatabase.create();
 
@@ -68,14 +65,14 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", payload)));
   }
 
-  Problem acceptanceWithoutATransaction() throws SQLException {
+  Problem enqueueWithoutATransaction() throws SQLException {
     try (Connection autocommit = database.runtime().getConnection()) {
       return thrownBy(() -> queue().in(autocommit).enqueue(SEND.request("c", "a note")));
     }
   }
 
-  Problem sameCommandWithAnotherContent() {
-    accept();
+  Problem sameKeyWithAnotherPayload() {
+    enqueue();
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "another note")));
   }
 
@@ -85,55 +82,55 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(() -> WorkStore.of(nowhere).check());
   }
 
-  Problem acceptanceInADisabledScope() {
-    accept();
+  Problem enqueueInADisabledScope() {
+    enqueue();
     operator().disableScope(SCOPE, TICKET);
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c-2", "a note")));
   }
 
-  Problem rotationOfAnInactiveEpoch() {
+  Problem enqueueAfterARotation() {
     WorkStore.of(database.owner()).rotateEpoch("dora", "restored");
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
-  Problem acceptanceInAnotherStore() {
-    WorkQueue other = queue(StoreIdentity.of(UUID.randomUUID(), database.store().epoch()));
+  Problem enqueueInAnotherStore() {
+    WorkQueue other = WorkQueue.builder(database.runtime()).storeId(UUID.randomUUID()).build();
     return thrownBy(() -> other.enqueueAndCommit(SEND.request("c", "a note")));
   }
 
-  Problem acceptanceAfterItsDeadline() {
+  Problem enqueueAfterTheDeadline() {
     WorkRequest<String, String> late =
         SEND.request("c", "a note").deadline(Instant.EPOCH.plusSeconds(1));
     return thrownBy(() -> queue().enqueueAndCommit(late));
   }
 
-  /** After nine others could not either. */
+  /** The tenth consecutive decode failure suspends the job. */
   Problem suspendedByACodecThatThrows() {
-    UUID work = accept();
+    UUID work = enqueue();
     change("dispatch", "decode_failure_count = 9");
-    PayloadCodec<String> unable =
-        PayloadCodecs.upgraded(
-            PayloadCodecs.text(),
-            payload -> {
-              throw new IllegalStateException("no such note");
-            });
     WorkContract<String, String> deployed =
-        WorkContract.of(SEND.name(), unable, PayloadCodecs.text(), SEND.providerSafety());
+        SEND.version(2)
+            .upgrade(
+                1,
+                String.class,
+                payload -> {
+                  throw new IllegalStateException("cannot decode");
+                });
     worker(Body.executor(deployed, sending())).runOnce(1, Duration.ofMinutes(5));
     return suspensionOf(work);
   }
 
   Problem suspendedByAnExecutorThatThrows() {
-    UUID work = accept();
-    pump(
+    UUID work = enqueue();
+    runOnce(
         attempt -> {
-          throw new IllegalStateException("the answer was lost");
+          throw new IllegalStateException("the response was lost");
         });
     return suspensionOf(work);
   }
 
   Problem cancellationOfCanceledWork() {
-    UUID work = accept();
+    UUID work = enqueue();
     assertDone(operator().cancel(about(SCOPE, work), TICKET));
     return refused(operator().cancel(about(SCOPE, work), TICKET));
   }
@@ -143,23 +140,23 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem cancellationOfAnEarlierRevision() {
-    return refused(operator().cancel(about(SCOPE, accept()).withRevision(99), TICKET));
+    return refused(operator().cancel(about(SCOPE, enqueue()).withRevision(99), TICKET));
   }
 
   Problem cancellationOfLockedWork() throws SQLException {
-    UUID work = accept();
-    try (Connection rival = database.superuser().getConnection();
-        var statement = rival.createStatement()) {
-      rival.setAutoCommit(false);
+    UUID work = enqueue();
+    try (Connection competitor = database.superuser().getConnection();
+        var statement = competitor.createStatement()) {
+      competitor.setAutoCommit(false);
       statement.execute("SELECT FROM durable.work FOR UPDATE");
       Problem problem = refused(operator().cancel(about(SCOPE, work), TICKET));
-      rival.rollback();
+      competitor.rollback();
       return problem;
     }
   }
 
   Problem releaseOfReadyWork() {
-    return refused(operator().releaseAfterRotation(about(SCOPE, accept()), TICKET));
+    return refused(operator().releaseAfterRotation(about(SCOPE, enqueue()), TICKET));
   }
 
   Problem resolutionWithoutItsResult() {
@@ -167,23 +164,23 @@ final class ProblemFixture implements AutoCloseable {
     return refused(operator().resolve(WorkFilter.all(), Evidence.applied(null), TICKET));
   }
 
-  /** What the fence says when the world changed between permit and handoff. */
+  /** Returns the fence's refusal after a row changes between the claim and the handoff. */
   Problem fenceAfter(String table, String assignments) {
-    accept();
-    AtomicReference<@Nullable OperationResult<HandoffResult>> said = new AtomicReference<>();
-    pump(
+    enqueue();
+    AtomicReference<@Nullable OperationResult<HandoffResult>> result = new AtomicReference<>();
+    runOnce(
         work -> {
           change(table, assignments);
-          said.set(handOff(work.fence()));
+          result.set(handOff(work.fence()));
           return WorkExit.retryBeforeEffect("refused");
         });
-    return refused(Objects.requireNonNull(said.get()));
+    return refused(Objects.requireNonNull(result.get()));
   }
 
   Problem fenceAfterItsInvocation() throws SQLException {
-    accept();
+    enqueue();
     AtomicReference<@Nullable HandoffFence> kept = new AtomicReference<>();
-    pump(
+    runOnce(
         work -> {
           kept.set(work.fence());
           return WorkExit.succeeded("sent");
@@ -245,9 +242,9 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private Problem thrownInAnAttempt(Attempt attempt) {
-    accept();
+    enqueue();
     AtomicReference<@Nullable Problem> thrown = new AtomicReference<>();
-    pump(
+    runOnce(
         work -> {
           thrown.set(thrownBy(() -> attempt.run(work)));
           return WorkExit.retryBeforeEffect("refused");
@@ -261,52 +258,52 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(WorkStore.of(database.owner())::storeId);
   }
 
-  Problem hostWhosePassHangs() {
+  Problem workerWhosePollHangs() {
     GatedConnections dispatcher = new GatedConnections(database.dispatcher(), name -> true);
     dispatcher.hold();
     Worker.Builder worker = worker(Body.executor(SEND, sending())).dispatcher(dispatcher);
-    try (Worker host = worker.stallThreshold(Duration.ofMillis(100)).start()) {
+    try (Worker running = worker.stallThreshold(Duration.ofMillis(100)).start()) {
       Awaitility.await()
-          .atMost(PATIENCE)
-          .until(() -> host.health().state() == WorkerHealth.State.STALLED);
-      Problem problem = host.health().problem().orElseThrow();
+          .atMost(TIMEOUT)
+          .until(() -> running.health().state() == WorkerHealth.State.STALLED);
+      Problem problem = running.health().problem().orElseThrow();
       dispatcher.open();
       return problem;
     }
   }
 
-  Problem passOverALockedTable() throws SQLException {
-    accept();
-    try (CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.execute("LOCK TABLE durable.dispatch");
-      Worker.Builder impatient =
+  Problem runOnALockedTable() throws SQLException {
+    enqueue();
+    try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.execute("LOCK TABLE durable.dispatch");
+      Worker.Builder shortLockTimeout =
           Worker.builder(WorkQueue.of(database.runtimeWith("options=-c lock_timeout=100ms")))
               .dispatcher(database.dispatcherWith("options=-c lock_timeout=100ms"))
               .register(Body.executor(SEND, sending()));
-      return impatient.runOnce(1, Duration.ofMinutes(5)).stoppedBy().orElseThrow();
+      return shortLockTimeout.runOnce(1, Duration.ofMinutes(5)).stoppedBy().orElseThrow();
     }
   }
 
-  Problem hostWhoseExecutorDoesNotReturn() {
-    WorkContract<String, String> hurried =
+  Problem workerWithAStuckExecutor() {
+    WorkContract<String, String> shortTimeout =
         Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.SOON)
             .timeout(Duration.ofSeconds(1))
             .leaseDuration(Duration.ofSeconds(1));
-    queue().enqueueAndCommit(hurried.request("c", "a note"));
-    CountDownLatch mayEnd = new CountDownLatch(1);
+    queue().enqueueAndCommit(shortTimeout.request("c", "a note"));
+    CountDownLatch release = new CountDownLatch(1);
     Worker.Builder worker =
         worker(
             Body.executor(
-                hurried,
+                shortTimeout,
                 work -> {
-                  mayEnd.await();
+                  release.await();
                   return WorkExit.succeeded("late");
                 }));
-    try (Worker host = worker.start()) {
+    try (Worker running = worker.start()) {
       Awaitility.await()
-          .atMost(PATIENCE)
-          .until(() -> host.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
-      mayEnd.countDown();
+          .atMost(TIMEOUT)
+          .until(() -> running.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
+      release.countDown();
       return Problem.EXECUTORS_STUCK;
     }
   }
@@ -315,7 +312,7 @@ final class ProblemFixture implements AutoCloseable {
     return view(work).suspendReason().map(SuspendReason::problem).orElseThrow();
   }
 
-  private UUID accept() {
+  private UUID enqueue() {
     return queue().enqueueAndCommit(SEND.request("c", "a note")).workId();
   }
 
@@ -327,7 +324,7 @@ final class ProblemFixture implements AutoCloseable {
     return WorkOperator.of(database.operator());
   }
 
-  private void pump(Body<String, String> executors) {
+  private void runOnce(Body<String, String> executors) {
     worker(Body.executor(SEND, executors)).runOnce(1, Duration.ofMinutes(5));
   }
 
@@ -336,13 +333,8 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkQueue queue() {
-    return queue(database.store());
-  }
-
-  private WorkQueue queue(StoreIdentity store) {
     return WorkQueue.builder(database.runtime())
-        .storeId(store.storeId())
-        .epoch(store.epoch())
+        .epoch(database.store().epoch())
         .build()
         .scope(SCOPE);
   }
@@ -355,21 +347,21 @@ final class ProblemFixture implements AutoCloseable {
     DataSource application = database.runtime();
     try (Connection connection = application.getConnection()) {
       connection.setAutoCommit(false);
-      OperationResult<HandoffResult> said =
+      OperationResult<HandoffResult> result =
           fence.execute(connection, (transaction, token) -> true, CancellationToken.none());
       connection.rollback();
-      return said;
+      return result;
     }
   }
 
-  /** As the superuser, around triggers and foreign keys. */
+  /** Updates all rows as the superuser, bypassing triggers. */
   private void change(String table, String assignments) {
     database.unchecked("UPDATE durable.%s SET %s".formatted(table, assignments));
   }
 
-  private static Problem refused(CommandResult decided) {
-    assertThat(decided.refused()).hasSize(1);
-    return decided.refused().keySet().iterator().next();
+  private static Problem refused(CommandResult result) {
+    assertThat(result.refused()).hasSize(1);
+    return result.refused().keySet().iterator().next();
   }
 
   private static Problem refused(OperationResult<?> result) {

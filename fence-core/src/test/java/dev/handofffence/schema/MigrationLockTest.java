@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every migration begins by taking the epoch lock exclusively, so that no runtime overlaps it. */
+/**
+ * Every migration first acquires the exclusive epoch lock, so no runtime transaction overlaps it.
+ */
 class MigrationLockTest {
 
   private static final String EPOCH_KEY = "7521414230330205697";
@@ -75,7 +77,7 @@ class MigrationLockTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  void migration_waitsForARuntimeTransactionAndGoesOn(String script) throws SQLException {
+  void migration_waitsForAnOpenRuntimeTransaction(String script) throws SQLException {
     migrateUpTo(script);
     String before = tables();
     try (Connection runtime = superuser.getConnection()) {
@@ -129,7 +131,7 @@ class MigrationLockTest {
                     .equals("1"));
   }
 
-  /** Flyway has made its schema and history before the first script runs. */
+  /** Flyway creates the schema and its history table before it runs the first script. */
   private String tables() {
     return ask(
         """
@@ -142,8 +144,7 @@ class MigrationLockTest {
     try (InputStream in =
         MigrationLockTest.class.getResourceAsStream("/durable/migration/" + script)) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8)
-          .replaceFirst(
-              "(?s)DO\n\\$\\$.*?\n\\$\\$;\n", "") // V1 judges the server, which changes nothing
+          .replaceFirst("(?s)DO\n\\$\\$.*?\n\\$\\$;\n", "") // V1 starts with read-only checks
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("--"))
           .findFirst()

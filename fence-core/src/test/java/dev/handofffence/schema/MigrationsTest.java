@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** The migrations, applied by the owner role: from empty, again, and beside an application's. */
+/**
+ * Applies the migrations as the owner: to an empty database, repeatedly, and alongside application
+ * migrations.
+ */
 class MigrationsTest {
 
   private final PostgresServer server = PostgresServer.shared();
@@ -49,7 +52,7 @@ class MigrationsTest {
         .isEqualTo(DurableDatabase.OWNER);
   }
 
-  /** There is no such server here: the first statement asks for one that is newer than any. */
+  /** Simulates an old server by raising the version that the script requires. */
   @Test
   void serverThatIsTooOld_isRefusedByTheFirstStatement() throws IOException {
     String script;
@@ -68,14 +71,14 @@ class MigrationsTest {
   }
 
   @Test
-  void migratedDatabase_givesNothingToEverybodyEvenBeforeTheGrants() throws SQLException {
+  void migrations_grantNothingToPublic() throws SQLException {
     DurableDatabase.flyway(superuser).migrate();
 
     assertThat(ask(PublicPrivileges.QUERY)).isEqualTo("nothing");
   }
 
   @Test
-  void migratedDatabase_isLeftAlone() {
+  void migratingAgain_changesNothing() {
     DurableDatabase.flyway(superuser).migrate();
 
     assertThat(DurableDatabase.flyway(superuser).migrate().migrationsExecuted).isZero();
@@ -84,7 +87,7 @@ class MigrationsTest {
   }
 
   @Test
-  void applicationsOwnFlyway_liveBesideItInAnyOrder(@TempDir Path scripts)
+  void applicationMigrations_canRunBeforeOrAfter(@TempDir Path scripts)
       throws IOException, SQLException {
     Files.writeString(scripts.resolve("V1__mine.sql"), "CREATE TABLE public.mine (x integer);");
     Flyway application =
@@ -105,7 +108,7 @@ class MigrationsTest {
   }
 
   @Test
-  void optionOfTheUrl_actsAsTheOwner() throws SQLException {
+  void roleOptionInTheUrl_migratesAsTheOwner() throws SQLException {
     PGSimpleDataSource login = (PGSimpleDataSource) superuser;
     String separator = login.getUrl().contains("?") ? "&" : "?";
     login.setUrl(login.getUrl() + separator + "options=-c%20role=" + DurableDatabase.OWNER);

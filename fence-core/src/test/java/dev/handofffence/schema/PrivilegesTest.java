@@ -4,14 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
-import org.junit.jupiter.api.AfterAll;
+import dev.handofffence.fixture.ScopedRows;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What no role may, and what the service roles may not although their own scope is bound. */
+/** Operations that are denied even within a role's own scope. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PrivilegesTest {
 
@@ -19,16 +20,11 @@ class PrivilegesTest {
   private static final String BOUND =
       "SELECT set_config('durable.scopes', format('{%s}', durable.scope_key('mine')), true)";
 
-  private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @BeforeAll
   void fill() {
     ScopedRows.insert(database, "mine");
-  }
-
-  @AfterAll
-  void close() {
-    database.close();
   }
 
   @Test
@@ -38,15 +34,46 @@ class PrivilegesTest {
 
   @Test
   void functions_pinTheirSearchPath() {
-    // Bodies written in SQL with RETURN are parsed once and need none.
+    // A SQL-standard body binds its names at creation, and a SET clause would prevent inlining.
     assertThat(
             database.queryValue(
                 """
                 SELECT coalesce(string_agg(proname, ' '), 'all') FROM pg_proc
-                WHERE pronamespace = 'durable'::regnamespace AND prosqlbody IS NULL
-                  AND NOT coalesce(proconfig, '{}') @> ARRAY ['search_path=""']
+                WHERE pronamespace = 'durable'::regnamespace
+                  AND (prosqlbody IS NULL OR prosecdef OR proconfig IS NOT NULL)
+                  AND NOT coalesce(proconfig, '{}') @> ARRAY ['search_path=pg_catalog, pg_temp']
                 """))
         .isEqualTo("all");
+  }
+
+  /**
+   * Unless search_path lists it, pg_temp is searched first for types. A domain check would then run
+   * as the owner.
+   */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "remove_workers(3600, 1)",
+        "remove_finished_work(3600, '{failed}', 0, gen_random_uuid(), 1)",
+        "remove_expired_keys(604800, 0, gen_random_uuid(), 1)"
+      })
+  void retentionRole_cannotEscalateThroughATemporaryType(String function) {
+    String attack =
+        """
+        CREATE FUNCTION pg_temp.as_owner() RETURNS boolean LANGUAGE plpgsql AS $$
+        BEGIN
+            GRANT SELECT ON durable.work TO SESSION_USER;
+            ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY;
+            RETURN true;
+        END $$;
+        CREATE DOMAIN pg_temp.timestamptz AS pg_catalog.timestamptz CHECK (pg_temp.as_owner());
+        """
+            + "SELECT durable."
+            + function;
+
+    assertThat(Attempt.of(database.retention(), attack)).isEqualTo(Attempt.OK);
+    assertThat(Attempt.of(database.retention(), attack, "SELECT payload FROM durable.work"))
+        .isEqualTo("42501");
   }
 
   @ParameterizedTest
@@ -92,12 +119,12 @@ class PrivilegesTest {
         "CREATE ROLE fence_it_intruder",
         "SET session_replication_role = replica"
       })
-  void runtimeRole_mayNot(String command) {
+  void runtimeRole_isDenied(String command) {
     assertThat(Attempt.of(database.runtime(), BOUND, command)).isEqualTo(DENIED);
   }
 
   @Test
-  void runtimeRole_mayUseAScopeFirst() {
+  void runtimeRole_canCreateAScope() {
     assertThat(
             Attempt.of(
                 database.runtime(),
@@ -107,7 +134,7 @@ class PrivilegesTest {
   }
 
   @Test
-  void dispatcherRole_seesWhereThereIsWorkAndNothingElseOfATenant() {
+  void dispatcherRole_readsSchedulingDataOnly() {
     for (String table : ScopedRows.tables(database)) {
       assertThat(Attempt.of(database.dispatcher(), BOUND, "SELECT FROM durable." + table))
           .as(table)
@@ -132,7 +159,7 @@ class PrivilegesTest {
             .formatted(view));
   }
 
-  /** What the history is read from; only retention's functions remove it, whole Works at a time. */
+  /** History rows are removed only by the purge functions, one whole job at a time. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -145,7 +172,7 @@ class PrivilegesTest {
         "DELETE FROM durable.epoch",
         "DELETE FROM durable.store"
       })
-  void owner_rewritesNothingOfTheHistory(String command) {
+  void owner_cannotRewriteHistory(String command) {
     assertThat(Attempt.of(database.owner(), BOUND, command)).isEqualTo("55000");
   }
 
@@ -165,7 +192,7 @@ class PrivilegesTest {
         "UPDATE durable.store SET active_epoch = gen_random_uuid()",
         "SET ROLE fence_it_owner"
       })
-  void operatorRole_mayNot(String command) {
+  void operatorRole_isDenied(String command) {
     assertThat(Attempt.of(database.operator(), BOUND, command)).isEqualTo(DENIED);
   }
 }

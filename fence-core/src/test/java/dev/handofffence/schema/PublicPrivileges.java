@@ -1,9 +1,9 @@
 package dev.handofffence.schema;
 
-/** Asks the catalog what everybody may do in the schema. */
+/** Queries the privileges of PUBLIC in the schema. */
 final class PublicPrivileges {
 
-  /** One row, "nothing" as it should be. */
+  /** Returns "nothing" if there are none. */
   static final String QUERY =
       """
       SELECT coalesce(string_agg(o.name || ' ' || g.privilege_type, ', '), 'nothing') FROM (

@@ -3,8 +3,8 @@ package dev.handofffence.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -18,25 +18,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each scope-owned table, each command, from another scope, from no scope and with a forged scope.
+ * Runs every command on every scoped table from another scope, without a scope and with a forged
+ * scope.
  *
- * <p>The tables come from the catalog. Every attempt is made by the runtime role, by the operator
- * role, and by a role that was granted everything on every table, so that it is row-level security
- * which is seen to refuse and not only a missing grant.
+ * <p>Besides the runtime and operator roles, the tests use a role with all table privileges. This
+ * proves that row-level security denies access, rather than a missing grant.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RowLevelSecurityTest {
 
-  private static final String MINE = key("mine");
-  private static final String OTHER = key("other");
-
   private static final String REFUSED = "refused";
   private static final String NOTHING = "0 rows";
 
-  /** No such right, and the append-only trigger. */
+  /** The SQLSTATEs for insufficient privilege and for the append-only trigger. */
   private static final List<String> REFUSALS = List.of("42501", "55000");
 
   private final DurableDatabase database = DurableDatabase.create();
+  private final String ownKey = key("mine");
+  private final String otherKey = key("other");
   private final TestRole everything = TestRole.create(database, "");
   private List<Connection> roles = List.of();
   private Connection owner;
@@ -74,7 +73,7 @@ class RowLevelSecurityTest {
   @MethodSource("tables")
   void ownScope_isVisible(String table) throws SQLException {
     // Without this the other tests could not fail; a new table needs a row in ScopedRows.
-    assertThat(run(roles.get(2), MINE, "SELECT * FROM durable." + table))
+    assertThat(run(roles.get(2), ownKey, "SELECT * FROM durable." + table))
         .isNotEqualTo(NOTHING)
         .isNotEqualTo(REFUSED);
   }
@@ -82,20 +81,20 @@ class RowLevelSecurityTest {
   @ParameterizedTest
   @MethodSource("tables")
   void otherScope_cannotBeReadOrWritten(String table) throws SQLException {
-    assertUntouchable(table, MINE);
+    assertUntouchable(table, ownKey);
   }
 
   @ParameterizedTest
   @MethodSource("tables")
-  void batch_readsAndWritesNoScopeThatItHasNotNamed(String table) throws SQLException {
-    assertUntouchable(table, MINE + "," + key("others") + ",0");
+  void batch_cannotAccessUnlistedScopes(String table) throws SQLException {
+    assertUntouchable(table, ownKey + "," + key("others") + ",0");
   }
 
   @Test
-  void batch_seesTheScopesThatItNames() throws SQLException {
-    assertThat(run(roles.get(0), MINE + "," + OTHER, "SELECT * FROM durable.work"))
+  void batch_readsTheListedScopes() throws SQLException {
+    assertThat(run(roles.get(0), ownKey + "," + otherKey, "SELECT * FROM durable.work"))
         .isEqualTo("2 rows");
-    assertThat(run(roles.get(0), OTHER, "SELECT * FROM durable.work")).isEqualTo("1 rows");
+    assertThat(run(roles.get(0), otherKey, "SELECT * FROM durable.work")).isEqualTo("1 rows");
   }
 
   @ParameterizedTest
@@ -106,14 +105,14 @@ class RowLevelSecurityTest {
 
   @ParameterizedTest
   @MethodSource("tables")
-  void forgedScope_cannotBeWrittenOverARowOfOnesOwn(String table) throws SQLException {
+  void row_cannotBeMovedToAnotherScope(String table) throws SQLException {
     for (Connection role : roles) {
       assertThat(
               run(
                   role,
-                  MINE,
+                  ownKey,
                   "UPDATE durable.%s SET scope_key = %s WHERE scope_key = %s"
-                      .formatted(table, OTHER, MINE)))
+                      .formatted(table, otherKey, ownKey)))
           .as(table)
           .isEqualTo(REFUSED);
     }
@@ -121,7 +120,7 @@ class RowLevelSecurityTest {
 
   @ParameterizedTest
   @MethodSource("tables")
-  void rowSecurityOff_isAnErrorInsteadOfAWayAround(String table) throws SQLException {
+  void turningRowSecurityOff_causesAnError(String table) throws SQLException {
     try (Connection connection = everything.connections().getConnection();
         var statement = connection.createStatement()) {
       statement.execute("SET row_security = off");
@@ -131,18 +130,18 @@ class RowLevelSecurityTest {
 
   @ParameterizedTest
   @MethodSource("tables")
-  void owner_isBoundAsWell(String table) throws SQLException {
+  void owner_isSubjectToRowLevelSecurity(String table) throws SQLException {
     String seen = run(owner, "", "SELECT * FROM durable." + table);
 
-    // The views of places, notices and scopes read these tables with the rights of their owner.
+    // The cross-scope views read these tables with the owner's privileges.
     assertThat(seen.equals(NOTHING))
         .isEqualTo(!List.of("dispatch", "completion_event", "scope").contains(table));
-    assertThat(run(owner, "", "DELETE FROM durable." + table + " WHERE scope_key = " + MINE))
+    assertThat(run(owner, "", "DELETE FROM durable." + table + " WHERE scope_key = " + ownKey))
         .isIn(NOTHING, REFUSED);
   }
 
   @Test
-  void tables_ofTheSchemaAreScopedOrKnownNotToBe() {
+  void everyTable_isScopedOrExplicitlyGlobal() {
     assertThat(
             database.queryValue(
                 """
@@ -189,13 +188,13 @@ class RowLevelSecurityTest {
     return connection;
   }
 
-  private static List<String> commandsOn(String table) {
-    String other = "durable." + table + " %s WHERE scope_key = " + OTHER;
+  private List<String> commandsOn(String table) {
+    String other = "durable." + table + " %s WHERE scope_key = " + otherKey;
     return List.of(
         "SELECT * FROM " + other.formatted(""),
         "SELECT * FROM " + other.formatted("") + " FOR UPDATE",
         "UPDATE " + other.formatted("SET scope_key = scope_key"),
-        "UPDATE " + other.formatted("SET scope_key = " + MINE),
+        "UPDATE " + other.formatted("SET scope_key = " + ownKey),
         "DELETE FROM " + other.formatted(""));
   }
 
@@ -204,7 +203,7 @@ class RowLevelSecurityTest {
         .formatted(table, ScopedRows.oneAsJson(database, table, "other"));
   }
 
-  /** Runs a command in a transaction that names these scopes. */
+  /** Runs a command with {@code durable.scopes} set to the given scopes. */
   private static String run(Connection role, String scopes, String command) throws SQLException {
     try (var bind = role.prepareStatement("SELECT set_config('durable.scopes', ?, true)")) {
       bind.setString(1, scopes.isEmpty() ? "" : "{" + scopes + "}");
@@ -215,11 +214,11 @@ class RowLevelSecurityTest {
     }
   }
 
-  private static String key(String scope) {
-    return Long.toString(ScopeKey.of(scope));
+  private String key(String scope) {
+    return database.queryValue("SELECT durable.scope_key('" + scope + "')");
   }
 
-  /** Counts what the command touched; anything but a refusal that is expected is a failure. */
+  /** Counts the affected rows. Any error other than an expected denial fails the test. */
   private static String outcome(Connection connection, String command) throws SQLException {
     try (var statement = connection.createStatement()) {
       if (!statement.execute(command)) {

@@ -12,28 +12,28 @@ import java.util.TreeSet;
 import org.jooq.EnumType;
 import org.junit.jupiter.api.Test;
 
-/** The public enums have the constants of the types of the schema, and those that no row tells. */
+/** The public enums match the database enum types, plus the derived values. */
 class StatesTest {
 
   @Test
-  void workState_isThatOfTheRowUntilTheWorkEnds() {
+  void workState_matchesTheDispatchAndFinalStates() {
     Set<String> states = literals(DispatchState.values());
     states.addAll(literals(FinalState.values()));
-    states.add("succeeded"); // is told by the permit
+    states.add("succeeded"); // derived from the permit
 
     assertThat(names(dev.handofffence.WorkState.values())).isEqualTo(states);
   }
 
   @Test
-  void suspendReason_isThatOfTheRowOrAnOldEpoch() {
+  void suspendReason_matchesTheSchemaPlusEpochChanged() {
     Set<String> reasons = literals(SuspendReason.values());
-    reasons.add("epoch_changed"); // is told by the number of the epoch
+    reasons.add("epoch_changed"); // derived from the epoch number
 
     assertThat(names(dev.handofffence.operator.SuspendReason.values())).isEqualTo(reasons);
   }
 
   @Test
-  void permitStateAndProviderSafety_areThoseOfTheSchema() {
+  void permitStateAndProviderSafety_matchTheSchema() {
     assertThat(names(dev.handofffence.operator.PermitState.values()))
         .isEqualTo(literals(dev.handofffence.generated.enums.PermitState.values()));
     assertThat(names(dev.handofffence.ProviderSafety.values()))

@@ -98,14 +98,14 @@ class CheckTest {
   }
 
   @Test
-  void newerSchemaThatAdmitsUs_isReady() {
+  void compatibleNewerSchema_hasNoFindings() {
     database.execute("UPDATE durable.store SET schema_version = 9");
 
     assertThat(messages()).isEmpty();
   }
 
   @Test
-  void newerSchemaThatDoesNot_isTooNew() {
+  void incompatibleNewerSchema_isTooNew() {
     database.execute("UPDATE durable.store SET schema_version = 9, min_writer_version = 9");
 
     assertThat(messages()).containsExactly(Problem.SCHEMA_TOO_NEW.message());
@@ -128,7 +128,7 @@ class CheckTest {
           ALTER TABLE durable.scope DISABLE TRIGGER scope_lock_trg | scope: trigger scope_lock_trg is disabled
           SET session_replication_role = replica; DELETE FROM durable.store | store: the row is missing
           """)
-  void schemaChangedByHand_isInconsistentAndSaysWhere(String change, String finding) {
+  void alteredSchema_isReportedWithTheObjectName(String change, String finding) {
     database.execute(change);
 
     assertThat(messages()).containsExactly(Problem.SCHEMA_INCONSISTENT.message(), finding);

@@ -18,25 +18,25 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** Instances of an application that start at the same time, each of which sets the store up. */
+/** Several application instances deploy the same store concurrently. */
 class ConcurrentStartTest {
 
   private static final int INSTANCES = 8;
 
   private final PostgresServer server = PostgresServer.shared();
 
-  private interface Step {
+  private interface Task {
     void run() throws Exception;
   }
 
   @Test
-  void instances_migrateAndGrantAnEmptyDatabaseTogether() throws Exception {
+  void instances_deployAnEmptyDatabaseConcurrently() throws Exception {
     String name = server.createDatabase();
     try {
       DataSource superuser = server.superuser(name);
       run(superuser, DurableDatabase.script("create-example-roles.sql"));
 
-      together(
+      concurrently(
           () -> {
             WorkStore store =
                 WorkStore.of(
@@ -50,23 +50,23 @@ class ConcurrentStartTest {
   }
 
   @Test
-  void grants_areTriedAgainWhenAnotherSessionHasChangedPrivilegesMeanwhile() throws Exception {
+  void grants_areRetriedAfterAConcurrentPrivilegeChange() throws Exception {
     try (DurableDatabase database = DurableDatabase.create();
-        CompetingTransaction rival = CompetingTransaction.open(database)) {
-      rival.execute("GRANT SELECT ON durable.work TO CURRENT_USER");
+        CompetingTransaction competitor = CompetingTransaction.open(database)) {
+      competitor.execute("GRANT SELECT ON durable.work TO CURRENT_USER");
       CompletableFuture<Void> granting =
           started(() -> WorkStore.of(database.owner()).roles(DurableDatabase.ROLES).deploy());
       Waits.untilWaiting(database, 1);
 
-      rival.commit();
+      competitor.commit();
 
       granting.get(300, TimeUnit.SECONDS);
     }
   }
 
-  /** Roles belong to the whole server, and no lock of a database keeps two databases apart. */
+  /** Roles are server-wide, while advisory locks are local to a database. */
   @RepeatedTest(3)
-  void exampleRoles_areCreatedFromSeveralDatabasesTogether() throws Exception {
+  void exampleRoles_canBeCreatedFromSeveralDatabasesConcurrently() throws Exception {
     String prefix = "fence_it_" + UUID.randomUUID().toString().substring(0, 8);
     String script =
         DurableDatabase.script("create-example-roles.sql").replace("= 'fence_it", "= '" + prefix);
@@ -93,7 +93,7 @@ class ConcurrentStartTest {
     }
   }
 
-  private static void together(Step step) throws Exception {
+  private static void concurrently(Task task) throws Exception {
     CyclicBarrier start = new CyclicBarrier(INSTANCES);
     CompletableFuture.allOf(
             IntStream.range(0, INSTANCES)
@@ -102,17 +102,17 @@ class ConcurrentStartTest {
                         started(
                             () -> {
                               start.await();
-                              step.run();
+                              task.run();
                             }))
                 .toArray(CompletableFuture[]::new))
         .get(300, TimeUnit.SECONDS);
   }
 
-  private static CompletableFuture<Void> started(Step step) {
+  private static CompletableFuture<Void> started(Task task) {
     return Background.run(
         () -> {
           try {
-            step.run();
+            task.run();
           } catch (Exception e) {
             throw new IllegalStateException(e);
           }

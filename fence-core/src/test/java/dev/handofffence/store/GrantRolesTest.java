@@ -8,28 +8,23 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
 import java.sql.SQLException;
 import org.jooq.exception.DataAccessException;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The grant script refuses dangerous roles, names them, and has changed nothing then. */
+/** The grant script rejects unsafe roles by name, without changing any privileges. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GrantRolesTest {
 
   private static final String REFUSED = "0LP01";
 
-  private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.owner());
 
-  @AfterAll
-  void close() {
-    database.close();
-  }
-
   @Test
-  void soundRoles_areGrantedAgainAndAgain() {
+  void granting_isIdempotent() {
     String before = privileges();
 
     store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
@@ -38,7 +33,7 @@ class GrantRolesTest {
   }
 
   @Test
-  void whatWasGrantedByHand_isTakenBack() {
+  void manualGrants_areRevoked() {
     String before = privileges();
     database.execute(
         "GRANT DELETE ON durable.work_event TO %1$s, PUBLIC; GRANT SELECT ON durable.epoch TO %1$s; GRANT EXECUTE ON FUNCTION durable.lock_holders TO %1$s, PUBLIC"
@@ -58,7 +53,7 @@ class GrantRolesTest {
         "CREATE ON SCHEMA durable",
         "SELECT ON durable.work, durable.permit WITH GRANT OPTION",
       })
-  void roleThatIsNoServiceAnyMore_losesWhatItHad(String privileges) {
+  void formerServiceRole_losesItsPrivileges(String privileges) {
     String before = privileges();
     String[] granted = privileges.split("(?= WITH)", 2);
     try (TestRole former = TestRole.create(database, "")) {
@@ -73,7 +68,7 @@ class GrantRolesTest {
   }
 
   @Test
-  void roleThatOnlyReads_isLeftAlone() {
+  void readOnlyRole_keepsItsPrivileges() {
     try (TestRole monitor = TestRole.create(database, "BYPASSRLS")) {
       database.execute(
           "GRANT USAGE ON SCHEMA durable TO %1$s; GRANT SELECT ON durable.work TO %1$s"
@@ -91,7 +86,7 @@ class GrantRolesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"SUPERUSER", "BYPASSRLS", "CREATEROLE", "CREATEDB"})
-  void powerfulRole_isRefused(String attribute) {
+  void privilegedRole_isRejected(String attribute) {
     try (TestRole role = TestRole.create(database, attribute)) {
       assertRefused(withRuntime(role.name()), REFUSED, role.name());
       assertRefused(
@@ -114,7 +109,7 @@ class GrantRolesTest {
         "pg_read_all_data",
         "pg_write_all_data"
       })
-  void memberOfAPowerfulRole_isRefused(String group) {
+  void memberOfAPrivilegedRole_isRejected(String group) {
     try (TestRole role = TestRole.create(database, "")) {
       database.execute("GRANT " + group + " TO " + role.name());
 
@@ -123,7 +118,7 @@ class GrantRolesTest {
   }
 
   @Test
-  void memberOverAnotherRole_isRefusedAsWell() {
+  void indirectMemberOfTheOwner_isRejected() {
     try (TestRole between = TestRole.create(database, "");
         TestRole role = TestRole.create(database, "NOINHERIT")) {
       database.execute(
@@ -159,7 +154,7 @@ class GrantRolesTest {
   }
 
   @Test
-  void absentRole_isNamed() {
+  void missingRole_isReportedByName() {
     assertRefused(withRuntime("fence_it_nobody"), "42704", "fence_it_nobody");
   }
 
@@ -217,9 +212,9 @@ class GrantRolesTest {
         .hasMessageNotContaining("grant-roles.sql");
   }
 
-  /** Only the script's own texts are known to be fit for a message. */
+  /** Errors raised by application code may contain application data. */
   @Test
-  void refusalOfTheApplications_staysInTheCause() {
+  void applicationTriggerError_appearsOnlyInTheCause() {
     database.execute(
         """
         CREATE FUNCTION public.audit() RETURNS event_trigger LANGUAGE plpgsql AS $$

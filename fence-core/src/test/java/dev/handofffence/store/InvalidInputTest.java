@@ -11,7 +11,6 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.testing.PostgresServer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -23,7 +22,7 @@ import java.sql.SQLException;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,23 +31,14 @@ import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/**
- * What a first try gets wrong: each error says what to do, and none repeats the server's text, the
- * URL or a password.
- */
+/** Common setup mistakes. Each error gives a fix and omits server messages, URLs and passwords. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvalidInputTest {
 
   private static final WorkContract<String, String> SEND =
-      WorkContract.of(
-          "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
+      WorkContract.of("receipts.send", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
-  private final DurableDatabase database = DurableDatabase.create();
-
-  @AfterAll
-  void close() {
-    database.close();
-  }
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @Test
   void missingSchema_saysToMigrate() {
@@ -138,7 +128,7 @@ class InvalidInputTest {
           57P03 | the server is starting or stopping
           08006 | the connection failed or was lost
           """)
-  void refusedConnection_saysWhyByItsState(String state, String meaning) {
+  void refusedConnection_isExplainedBySqlState(String state, String meaning) {
     assertUnavailable(
         new AbstractDataSource() {
           @Override
@@ -155,7 +145,7 @@ class InvalidInputTest {
   }
 
   @Test
-  void loginThatIsNotTheRuntimes_isToldWhichOneIs() {
+  void wrongRole_errorNamesTheRuntimeRole() {
     try (TestRole role = TestRole.create(database, "")) {
       assertThatThrownBy(() -> enqueue(role.connections()))
           .isInstanceOf(DataAccessException.class)
@@ -167,7 +157,7 @@ class InvalidInputTest {
   }
 
   @Test
-  void runtimeThatLacksAGrant_isToldToRunTheScript() {
+  void missingGrant_errorNamesTheFix() {
     try (DurableDatabase changed = DurableDatabase.create()) {
       changed.execute("REVOKE SELECT ON durable.store FROM " + DurableDatabase.RUNTIME);
 
@@ -178,7 +168,7 @@ class InvalidInputTest {
     }
   }
 
-  /** As on a standby. */
+  /** Simulates a standby. */
   @Test
   void readOnlyServer_saysToConnectToThePrimary() {
     try (TestRole role = TestRole.create(database, "")) {
@@ -203,7 +193,7 @@ class InvalidInputTest {
   }
 
   @Test
-  void sessionThatTheServerEnds_isUnavailable() throws SQLException {
+  void terminatedSession_isUnavailable() throws SQLException {
     try (Connection caller = database.runtime().getConnection()) {
       caller.setAutoCommit(false);
       try (var statement = caller.createStatement();
@@ -239,7 +229,7 @@ class InvalidInputTest {
     return SEND.request("k1", "payload");
   }
 
-  /** The real database, whose driver claims to have met another version. */
+  /** Wraps the real database so that the driver reports a different server version. */
   private DataSource reportingVersion(int major) {
     return new AbstractDataSource() {
       @Override

@@ -31,13 +31,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Old Work goes; what recognises its commands stays for longer; nothing else is touched. */
+/** Purging removes old finished jobs first and their idempotency keys later. */
 class RetentionTest {
 
   private static final RetentionPolicy POLICY =
@@ -45,62 +45,57 @@ class RetentionTest {
   private static final WorkContract<String, String> DEFINITION =
       OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
 
-  private final OperatorFixture scene = new OperatorFixture();
+  @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
-  private final WorkStore retention = WorkStore.of(scene.store.database.retention());
-  private final DatabaseClock clock = DatabaseClock.stop(scene.store.database);
-
-  @AfterEach
-  void close() {
-    scene.close();
-  }
+  private final WorkStore retention = WorkStore.of(fixture.store.database.retention());
+  private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void finishedWork_isRemovedWholeOnceItIsOld(At at) {
-    UUID old = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void finishedJob_isPurgedAfterItsTtl(At at) {
+    UUID old = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    UUID recent = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID recent = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
 
     RetentionResult result = run();
 
     assertThat(result.removedWork()).isEqualTo(1);
     assertThat(result.removedKeys()).isZero();
-    assertThat(rowsOf(old)).isEqualTo("identity 1, others 0");
-    assertThat(scene.find(scope, recent)).isPresent();
+    assertThat(rowsOf(old)).isEqualTo("key 1, others 0");
+    assertThat(fixture.find(scope, recent)).isPresent();
   }
 
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void workThatHasNotEnded_staysHoweverOld(At at) {
-    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void unfinishedJob_isNeverPurged(At at) {
+    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(10_000));
-    String before = scene.store.everythingOf(work);
+    String before = fixture.store.everythingOf(work);
 
     assertThat(run().removedWork()).isZero();
 
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
-    assertThat(rowsOf(work)).startsWith("identity 1");
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(rowsOf(work)).startsWith("key 1");
   }
 
   @Test
-  void workThatRunsAgain_stays() {
-    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(scene.retry(scope, work));
+  void retriedJob_isKept() {
+    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    assertDone(fixture.retry(scope, work));
     clock.advance(Duration.ofDays(31));
 
     assertThat(run().removedWork()).isZero();
 
-    assertThat(scene.store.state(work)).isEqualTo("ready");
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
   }
 
-  /** Beside ten million finished Works, a daily pass must touch those of a day. */
+  /** The cost of a purge must not grow with the number of jobs purged earlier. */
   @Test
-  void whatWasRemoved_isNotLookedAtAgain() {
-    scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    scene.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
+  void purgedJobs_areNotExaminedAgain() {
+    fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    fixture.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     assertThat(run().examined()).isEqualTo(2);
 
@@ -108,21 +103,21 @@ class RetentionTest {
   }
 
   @Test
-  void removedWork_isAbsentForOperators() {
-    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+  void purgedJob_isInvisibleToOperators() {
+    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     run();
 
-    assertThat(scene.retry(scope, work)).hasToString("0 changed");
-    assertThat(scene.operator().list(WorkFilter.all().withScope(scope), 1_000)).isEmpty();
+    assertThat(fixture.retry(scope, work)).hasToString("0 changed");
+    assertThat(fixture.operator().list(WorkFilter.all().withScope(scope), 1_000)).isEmpty();
   }
 
   @Test
   void keyOfAPurgedJob_isADuplicateUntilTheKeyExpires() {
-    WorkQueue queue = scene.store.queue().scope(scope);
+    WorkQueue queue = fixture.store.queue().scope(scope);
     var request = DEFINITION.request("k-1", "a note");
     UUID first = queue.enqueueAndCommit(request).workId();
-    scene.takeTo(At.SUCCEEDED, scope, first);
+    fixture.takeTo(At.SUCCEEDED, scope, first);
     clock.advance(Duration.ofDays(364));
     assertThat(run().removedWork()).isEqualTo(1);
 
@@ -131,7 +126,7 @@ class RetentionTest {
     assertThat(again.workId()).isEqualTo(first);
     assertThat(again.isDuplicate()).isTrue();
     assertThat(again.state()).isEqualTo(WorkState.SUCCEEDED);
-    assertThat(scene.find(scope, first)).isEmpty();
+    assertThat(fixture.find(scope, first)).isEmpty();
     assertThatThrownBy(() -> queue.enqueueAndCommit(DEFINITION.request("k-1", "another note")))
         .hasMessageContaining(Problem.IDEMPOTENCY_CONFLICT.code());
 
@@ -144,11 +139,11 @@ class RetentionTest {
 
   @Test
   void scopeLargerThanOneBatch_isPurgedCompletely() {
-    WorkQueue queue = scene.store.queue().scope(scope);
+    WorkQueue queue = fixture.store.queue().scope(scope);
     queue.enqueueAllAndCommit(
         IntStream.range(0, 1_000).mapToObj(i -> DEFINITION.request("k-" + i, "a note")).toList());
     queue.enqueueAndCommit(DEFINITION.request("last", "a note"));
-    scene.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
+    fixture.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
     clock.advance(Duration.ofDays(366));
 
     RetentionResult result = run();
@@ -165,34 +160,34 @@ class RetentionTest {
   }
 
   @Test
-  void identity_outlivesItsWindowAsLongAsItsWork() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+  void key_isKeptAsLongAsItsJob() {
+    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     clock.advance(Duration.ofDays(10_000));
 
     assertThat(run().removedKeys()).isZero();
 
-    assertThat(rowsOf(work)).startsWith("identity 1");
+    assertThat(rowsOf(work)).startsWith("key 1");
   }
 
   @Test
-  void operatorsCommand_isRememberedForTheIdentityWindow() {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+  void operatorCommand_isKeptForTheKeyTtl() {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = TICKET.commandId("INC-1");
-    assertDone(scene.operator().cancel(about(scope, work), decision));
+    assertDone(fixture.operator().cancel(about(scope, work), decision));
     clock.advance(Duration.ofDays(100));
     assertThat(run().removedWork()).isEqualTo(1);
 
-    assertDone(scene.operator().cancel(about(scope, work), decision));
+    assertDone(fixture.operator().cancel(about(scope, work), decision));
 
     clock.advance(Duration.ofDays(300));
     assertThat(run().removedCommands()).isEqualTo(1);
-    assertThat(scene.operator().cancel(about(scope, work), decision)).hasToString("0 changed");
+    assertThat(fixture.operator().cancel(about(scope, work), decision)).hasToString("0 changed");
   }
 
   @Test
-  void worker_isForgottenOnceItIsLongGone_unlessItHoldsALease() {
-    UUID work = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID gone = worker("31 days", "gen_random_uuid()");
+  void inactiveWorker_isPurgedUnlessItHoldsALease() {
+    UUID work = fixture.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID inactive = worker("31 days", "gen_random_uuid()");
     UUID recent = worker("29 days", "gen_random_uuid()");
     UUID owner =
         worker(
@@ -201,24 +196,24 @@ class RetentionTest {
     assertThat(run().removedWorkers()).isEqualTo(1);
 
     assertThat(workers()).contains(recent.toString(), owner.toString());
-    assertThat(workers()).doesNotContain(gone.toString());
+    assertThat(workers()).doesNotContain(inactive.toString());
 
-    scene.store.database.execute(
+    fixture.store.database.execute(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp()");
     assertThat(run().removedWorkers()).isEqualTo(1);
     assertThat(workers()).isEqualTo(recent.toString());
   }
 
   @Test
-  void workerThatReportsJustNow_isNotForgotten() throws Exception {
+  void workerWithAConcurrentHeartbeat_isKept() throws Exception {
     UUID back = worker("31 days", "gen_random_uuid()");
-    try (Connection reports = scene.store.database.superuser().getConnection();
-        var statement = reports.createStatement()) {
-      reports.setAutoCommit(false);
+    try (Connection heartbeat = fixture.store.database.superuser().getConnection();
+        var statement = heartbeat.createStatement()) {
+      heartbeat.setAutoCommit(false);
       statement.execute("UPDATE durable.worker SET heartbeat_at = clock_timestamp()");
       Background<RetentionResult> run = Background.start(this::run);
-      Waits.untilWaiting(scene.store.database, 1);
-      reports.commit();
+      Waits.untilWaiting(fixture.store.database, 1);
+      heartbeat.commit();
 
       assertThat(run.result().removedWorkers()).isZero();
     }
@@ -226,17 +221,17 @@ class RetentionTest {
   }
 
   @Test
-  void states_chooseWhatIsRemoved() {
-    UUID succeeded = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID failed = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+  void onlyStates_limitsWhichJobsArePurged() {
+    UUID succeeded = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID failed = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
 
     RetentionResult result =
         retention.purge(POLICY.onlyStates(EnumSet.of(WorkState.SUCCEEDED)), Duration.ofHours(1));
 
     assertThat(result.removedWork()).isEqualTo(1);
-    assertThat(scene.find(scope, succeeded)).isEmpty();
-    assertThat(scene.find(scope, failed)).isPresent();
+    assertThat(fixture.find(scope, succeeded)).isEmpty();
+    assertThat(fixture.find(scope, failed)).isPresent();
   }
 
   @Test
@@ -244,7 +239,7 @@ class RetentionTest {
     List<String> scopes = List.of("a", "b", "c");
     for (String each : scopes) {
       for (int i = 0; i < 3; i++) {
-        scene.workAt(At.FAILED, each, ProviderSafety.PROVIDER_KEYED);
+        fixture.workAt(At.FAILED, each, ProviderSafety.PROVIDER_KEYED);
       }
     }
     clock.advance(Duration.ofDays(31));
@@ -261,22 +256,23 @@ class RetentionTest {
         .as("one batch per call")
         .filteredOn(count -> count > 0)
         .containsExactly(3L, 3L, 3L);
-    assertThat(scene.store.database.queryValue("SELECT count(payload) FROM durable.work"))
+    assertThat(fixture.store.database.queryValue("SELECT count(payload) FROM durable.work"))
         .isEqualTo("0");
-    assertThat(scene.store.database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("9");
+    assertThat(fixture.store.database.queryValue("SELECT count(*) FROM durable.work"))
+        .isEqualTo("9");
   }
 
   @Test
-  void lockedWork_isPassedOver() throws SQLException {
-    UUID held = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID free = scene.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+  void lockedJob_isSkipped() throws SQLException {
+    UUID held = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID free = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    try (CallerSession other = CallerSession.open(scene.store.database)) {
+    try (CallerSession other = CallerSession.open(fixture.store.database)) {
       other.execute(OperatorFixture.show(scope));
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
 
       assertThat(run().removedWork()).isEqualTo(1);
-      assertThat(scene.find(scope, free)).isEmpty();
+      assertThat(fixture.find(scope, free)).isEmpty();
     }
     assertThat(run().removedWork()).isEqualTo(1);
   }
@@ -295,24 +291,24 @@ class RetentionTest {
         "SELECT durable.lock_exclusively(1, interval '1 s')",
         "SET ROLE fence_it_owner"
       })
-  void retentionRole_mayNot(String command) {
-    assertThat(Attempt.of(scene.store.database.retention(), OperatorFixture.show(scope), command))
+  void retentionRole_isDenied(String command) {
+    assertThat(Attempt.of(fixture.store.database.retention(), OperatorFixture.show(scope), command))
         .isEqualTo("42501");
   }
 
   @Test
-  void otherRoles_mayNotRemove() {
+  void otherRoles_cannotPurge() {
     String remove =
         "SELECT * FROM durable.remove_finished_work(86400, '{failed}', 0, '00000000-0000-0000-0000-000000000000', 10)";
-    String forget =
+    String removeKeys =
         "SELECT * FROM durable.remove_expired_keys(8640000, 0, '00000000-0000-0000-0000-000000000000', 10)";
     String workers = "SELECT durable.remove_workers(86400, 10)";
 
-    for (String call : List.of(remove, forget, workers)) {
-      assertThat(Attempt.of(scene.store.database.retention(), call)).isEqualTo(Attempt.OK);
-      assertThat(Attempt.of(scene.store.database.runtime(), call)).isEqualTo("42501");
-      assertThat(Attempt.of(scene.store.database.operator(), call)).isEqualTo("42501");
-      assertThat(Attempt.of(scene.store.database.dispatcher(), call)).isEqualTo("42501");
+    for (String call : List.of(remove, removeKeys, workers)) {
+      assertThat(Attempt.of(fixture.store.database.retention(), call)).isEqualTo(Attempt.OK);
+      assertThat(Attempt.of(fixture.store.database.runtime(), call)).isEqualTo("42501");
+      assertThat(Attempt.of(fixture.store.database.operator(), call)).isEqualTo("42501");
+      assertThat(Attempt.of(fixture.store.database.dispatcher(), call)).isEqualTo("42501");
     }
   }
 
@@ -326,13 +322,13 @@ class RetentionTest {
         "durable.remove_workers(3599, 10)",
         "durable.remove_workers(3600, 10001)",
       })
-  void functions_refuseWhatThePolicyRefuses(String call) {
-    assertThat(Attempt.of(scene.store.database.retention(), "SELECT * FROM " + call))
+  void purgeFunctions_validateTheirArguments(String call) {
+    assertThat(Attempt.of(fixture.store.database.retention(), "SELECT * FROM " + call))
         .isEqualTo("22023");
   }
 
   @Test
-  void policy_keepsIdentitiesLongerThanWork() {
+  void policy_validatesItsArguments() {
     assertThatThrownBy(() -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30)))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
@@ -345,19 +341,19 @@ class RetentionTest {
         .hasMessageContaining("states");
   }
 
-  /** Registers one that was heard of so long ago. */
+  /** Inserts a worker whose last heartbeat has the given age. */
   private UUID worker(String ago, String id) {
     return UUID.fromString(
-        scene.store.database.queryValue(
+        fixture.store.database.queryValue(
             """
             INSERT INTO durable.worker (worker_id, display_name, epoch, heartbeat_at)
-            VALUES (%s, 'gone', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
+            VALUES (%s, 'inactive', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
             """
                 .formatted(id, ago)));
   }
 
   private String workers() {
-    return scene.store.database.queryValue(
+    return fixture.store.database.queryValue(
         "SELECT string_agg(worker_id::text, ' ') FROM durable.worker");
   }
 
@@ -366,9 +362,9 @@ class RetentionTest {
   }
 
   private String rowsOf(UUID work) {
-    return scene.store.database.queryValue(
+    return fixture.store.database.queryValue(
         """
-        SELECT format('identity %%s, others %%s',
+        SELECT format('key %%s, others %%s',
             (SELECT count(*) FROM durable.work WHERE work_id = '%1$s'),
             (SELECT count(payload) FROM durable.work WHERE work_id = '%1$s')
             + (SELECT count(*) FROM durable.permit WHERE work_id = '%1$s')

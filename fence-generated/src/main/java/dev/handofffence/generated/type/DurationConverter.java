@@ -9,14 +9,15 @@ import org.jooq.types.YearToSecond;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps {@code interval} columns that hold an exact length of time.
+ * Converts between {@code interval} columns and exact durations. Intervals with months are
+ * rejected.
  *
- * <p>Never folded into months. jOOQ folds 24 hours into a day, which comes back as the same length
- * but is not the same to {@code timestamptz + interval} in a session whose zone changes its clocks:
- * there, add {@code make_interval(secs => extract(epoch from ...))}.
+ * <p>jOOQ normalizes 24 hours to one day, which changes {@code timestamptz + interval} across a
+ * daylight saving transition. Use {@code make_interval(secs => extract(epoch from ...))} for such
+ * arithmetic.
  *
- * <p>jOOQ reads the seconds as a floating-point number, so what it read is rounded to the
- * microsecond that the server stores.
+ * <p>jOOQ parses seconds as floating point, so values are rounded to the server's microsecond
+ * precision.
  */
 public final class DurationConverter extends AbstractConverter<YearToSecond, Duration> {
 

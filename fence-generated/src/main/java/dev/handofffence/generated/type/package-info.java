@@ -1,4 +1,4 @@
-/** The Java side of the columns whose type SQL cannot name: states, reasons and lengths of time. */
+/** Converters used by the generated jOOQ types. */
 @NullMarked
 package dev.handofffence.generated.type;
 

@@ -28,20 +28,21 @@ import org.jooq.meta.jaxb.Target;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * Generates jOOQ types from Flyway migrations, without Docker and without a database of yours: it
- * applies the migrations to an embedded PostgreSQL and reads the catalog of that.
+ * Generates jOOQ types from Flyway migrations by applying them to an embedded PostgreSQL server.
+ * Requires neither Docker nor an existing database.
  *
- * <p>The package {@code durable} below the target package gets the types of what applications may
- * read in the library's schema. Properties of the database:
+ * <p>Types for the library's public SQL API are generated in the {@code durable} subpackage of the
+ * target package. The generator reads these jOOQ database properties:
  *
  * <ul>
- *   <li>{@code migrations}: the folder, from the module's own; {@code
- *       src/main/resources/db/migration} by default
- *   <li>{@code flyway.*}: handed to Flyway, such as {@code flyway.placeholders.owner}
+ *   <li>{@code migrations}: the migration directory, relative to the module. Default: {@code
+ *       src/main/resources/db/migration}
+ *   <li>{@code flyway.*}: passed to Flyway, for example {@code flyway.placeholders.owner}
  * </ul>
  *
- * <p>Where no embedded PostgreSQL can start, {@code FENCE_CODEGEN_URL} (variable or system
- * property) names a server. The login may create databases: the generator makes one and drops it.
+ * <p>To use an external server, set the environment variable or system property {@code
+ * FENCE_CODEGEN_URL} to its JDBC URL. The role needs CREATEDB, because the generator creates and
+ * drops a temporary database.
  */
 public final class MigratedSchemaGenerator extends JavaGenerator {
 
@@ -66,7 +67,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     try {
       String inputs = inputs(base, migrations);
       if (Files.exists(record) && Files.readString(record).equals(inputs)) {
-        // Nothing is read from a server now, so onUnused would call every forced type unused.
+        // Without a connection, onUnused would report every forced type as unused.
         database.getConfiguredForcedTypes().forEach(database::markUsed);
         return;
       }
@@ -81,7 +82,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     }
   }
 
-  /** The text that decides about the sources: they are generated again only when it has changed. */
+  /** Describes all inputs. Sources are regenerated only when this value changes. */
   private static String inputs(Path base, Path migrations) throws IOException {
     StringBuilder inputs =
         new StringBuilder(Constants.FULL_VERSION)
@@ -131,7 +132,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
       return EmbeddedPostgres.builder().setPGStartupWait(Duration.ofMinutes(5)).start();
     } catch (IOException | RuntimeException e) {
       throw new IllegalStateException(
-          "No embedded PostgreSQL can start here. Set "
+          "Cannot start embedded PostgreSQL. Set "
               + SERVER
               + " to the JDBC URL of a server where a database may be created,"
               + " such as jdbc:postgresql://localhost/postgres?user=postgres&password=...",
@@ -155,7 +156,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   private void generateFrom(DataSource source, Database database, Path migrations)
       throws SQLException {
     String schema = database.getInputSchemata().get(0);
-    boolean isApplication = !schema.equals(LIBRARY); // or else this is the library's own build
+    boolean isApplication = !schema.equals(LIBRARY); // false in the library's own build
     if (isApplication) {
       flyway(source)
           .locations("classpath:dev/handofffence/codegen/migration")

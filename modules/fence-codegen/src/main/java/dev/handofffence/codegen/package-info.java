@@ -1,4 +1,4 @@
-/** jOOQ types from Flyway migrations, at build time. */
+/** Generates jOOQ types from Flyway migrations at build time. */
 @NullMarked
 package dev.handofffence.codegen;
 

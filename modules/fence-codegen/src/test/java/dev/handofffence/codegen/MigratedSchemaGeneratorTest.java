@@ -42,7 +42,7 @@ class MigratedSchemaGeneratorTest {
   }
 
   @Test
-  void types_areThoseOfTheApplicationAndWhatTheLibraryPublishes() throws Exception {
+  void types_coverTheApplicationSchemaAndThePublicSqlApi() throws Exception {
     generate();
 
     assertThat(names("tables")).containsExactly("Orders.java", "Paid.java", "records");
@@ -53,7 +53,7 @@ class MigratedSchemaGeneratorTest {
   }
 
   @Test
-  void types_areGeneratedAgainOnlyAfterAChange() throws Exception {
+  void types_areRegeneratedOnlyAfterAChange() throws Exception {
     generate();
     Path orders = generated.resolve("tables/Orders.java");
     Files.writeString(orders, "left alone");

@@ -1,17 +1,18 @@
-package dev.handofffence.schema;
+package dev.handofffence.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The triggers that take the exclusive locks, so that no writer can forget them. */
+/** Triggers acquire the exclusive scope and epoch locks, even for manual updates. */
 class ScopeAndEpochLockTest {
 
   private static final String BIND =
@@ -22,16 +23,11 @@ class ScopeAndEpochLockTest {
   private static final String SCOPE_KEY = "durable.scope_key('mine')";
   private static final String EPOCH_KEY = "durable.epoch_lock_key()";
 
-  private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @BeforeEach
   void fill() {
     ScopedRows.insert(database, "mine");
-  }
-
-  @AfterEach
-  void close() {
-    database.close();
   }
 
   @Test
@@ -49,7 +45,7 @@ class ScopeAndEpochLockTest {
   }
 
   @Test
-  void scopeChange_givesUpAfterItsSliceWhileTheScopeIsInUse() throws SQLException {
+  void scopeChange_timesOutWhileTheScopeIsInUse() throws SQLException {
     try (Connection runtime = database.runtime().getConnection()) {
       runtime.setAutoCommit(false);
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + SCOPE_KEY + ")");
@@ -60,7 +56,7 @@ class ScopeAndEpochLockTest {
   }
 
   @Test
-  void storeChange_takesTheEpochLockExclusivelyEvenByHand() throws SQLException {
+  void manualStoreUpdate_acquiresTheExclusiveEpochLock() throws SQLException {
     try (Connection runtime = database.runtime().getConnection()) {
       runtime.setAutoCommit(false);
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + EPOCH_KEY + ")");
@@ -82,7 +78,7 @@ class ScopeAndEpochLockTest {
   }
 
   @Test
-  void disabledScope_isSoForEver() {
+  void disablingAScope_isPermanent() {
     assertThat(Attempt.of(database.operator(), BIND, DISABLE)).isEqualTo(Attempt.OK);
     assertThat(Attempt.of(database.operator(), BIND, DISABLE, DISABLE)).isEqualTo("55000");
     assertThat(
