@@ -1,5 +1,5 @@
--- Which database this is, and which generation of runtimes may use it.
--- The library finds its Flyway history table by the name of this file.
+-- The identity of the store and its active epoch.
+-- The library locates its Flyway history table by the name of this file.
 DO
 $$
     BEGIN
@@ -16,7 +16,8 @@ $$
     END
 $$;
 
--- Every migration takes the epoch lock first: no runtime writes while the schema changes. Here the function that later migrations use does not exist yet, and no session can be using the schema.
+-- Every migration first acquires the epoch lock, so that no runtime writes during a schema change. Later migrations use
+-- lock_exclusively(), which does not exist yet.
 SELECT pg_advisory_xact_lock(7521414230330205697);
 
 -- CREATE SCHEMA IF NOT EXISTS would require CREATE on the database even when the schema exists.
@@ -38,8 +39,8 @@ CREATE FUNCTION durable.epoch_lock_key() RETURNS bigint
 COMMENT ON FUNCTION durable.epoch_lock_key() IS
     'Advisory lock key of the epoch: shared by runtimes, exclusive for rotation and migrations.';
 
--- The key of a scope is computed from its name. So it is the same in every store and after every restore, and no
--- process can mix up two tenants with numbers that it remembers.
+-- A scope's key is derived from its name, so it is stable across stores and restores. A cached sequence number could refer
+-- to a different scope after a restore.
 CREATE FUNCTION durable.scope_key(scope_id text) RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
     RETURN ('x' || pg_catalog.encode(pg_catalog.substr(pg_catalog.sha256(pg_catalog.convert_to(scope_id, 'UTF8')), 1, 8),
@@ -48,16 +49,20 @@ CREATE FUNCTION durable.scope_key(scope_id text) RETURNS bigint
 COMMENT ON FUNCTION durable.scope_key(text) IS
     'Key of a scope: the first eight bytes of the SHA-256 of its name. It is also the key of its advisory lock.';
 
--- Waits in short slices, because one waiting exclusive lock blocks every new shared one.
-CREATE FUNCTION durable.lock_exclusively(lock_key bigint, patience interval) RETURNS void
+-- Retries with a short lock timeout, because a pending exclusive lock blocks all new shared locks.
+--
+-- Functions list pg_temp last in search_path. Otherwise it is searched first for types, and a caller could run code as the
+-- owner of a SECURITY DEFINER function. Inlinable functions with a SQL-standard body bind names at creation and need no
+-- setting.
+CREATE FUNCTION durable.lock_exclusively(lock_key bigint, max_wait interval) RETURNS void
     LANGUAGE plpgsql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
     SET lock_timeout = '200ms'
 AS
 $$
 DECLARE
-    give_up_at constant timestamptz := pg_catalog.clock_timestamp() + patience;
-    pause               float8      := 0.05;
+    deadline constant timestamptz := pg_catalog.clock_timestamp() + max_wait;
+    backoff           float8      := 0.05;
 BEGIN
     LOOP
         BEGIN
@@ -65,22 +70,22 @@ BEGIN
             RETURN;
         EXCEPTION
             WHEN lock_not_available THEN
-                IF pg_catalog.clock_timestamp() >= give_up_at THEN
-                    RAISE EXCEPTION 'The lock % is still held by other sessions after %', lock_key, patience
+                IF pg_catalog.clock_timestamp() >= deadline THEN
+                    RAISE EXCEPTION 'The lock % is still held by other sessions after %', lock_key, max_wait
                         USING ERRCODE = 'lock_not_available',
                             DETAIL = 'Backends holding it: ' || durable.lock_holders(lock_key),
-                            HINT = 'Wait for these transactions or end them, then run the command again.';
+                            HINT = 'Wait for these transactions or terminate them, then retry.';
                 END IF;
         END;
-        PERFORM pg_catalog.pg_sleep(pause);
-        pause := LEAST(pause * 2, 1.0);
+        PERFORM pg_catalog.pg_sleep(backoff);
+        backoff := LEAST(backoff * 2, 1.0);
     END LOOP;
 END
 $$;
 
 CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
     LANGUAGE sql STABLE
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
     RETURN (SELECT coalesce(pg_catalog.string_agg(l.pid::text, ', ' ORDER BY l.pid), 'none')
             FROM pg_catalog.pg_locks l
             WHERE l.locktype = 'advisory'
@@ -93,7 +98,7 @@ CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
 
 CREATE FUNCTION durable.reject_change() RETURNS trigger
     LANGUAGE plpgsql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
 AS
 $$
 BEGIN
@@ -104,22 +109,22 @@ $$;
 
 CREATE TABLE durable.store
 (
-    singleton      boolean     NOT NULL DEFAULT true,
-    store_id       uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
-    active_epoch   uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
-    epoch_no       integer     NOT NULL DEFAULT 1,
-    schema_version integer     NOT NULL,
-    min_reader_version  integer     NOT NULL,
-    min_writer_version  integer     NOT NULL,
-    created_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    singleton          boolean     NOT NULL DEFAULT true,
+    store_id           uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
+    active_epoch       uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
+    epoch_no           integer     NOT NULL DEFAULT 1,
+    schema_version     integer     NOT NULL,
+    min_reader_version integer     NOT NULL,
+    min_writer_version integer     NOT NULL,
+    created_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT store_pk PRIMARY KEY (singleton),
     CONSTRAINT store_singleton_check CHECK (singleton),
     CONSTRAINT store_versions_check CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
 );
 
-COMMENT ON TABLE durable.store IS 'The one row that says which store this is and which epoch may use it.';
-COMMENT ON COLUMN durable.store.epoch_no IS 'Number of the active epoch. Rows carry the number; a runtime is known by the '
-    'uuid, since a restored store gives the same number out again.';
+COMMENT ON TABLE durable.store IS 'A single row with the store id, active epoch and schema version.';
+COMMENT ON COLUMN durable.store.epoch_no IS
+    'Sequence number of the active epoch, as stored in job rows. Processes compare the UUID, because a restored store reuses numbers.';
 
 CREATE TABLE durable.epoch
 (
@@ -141,10 +146,10 @@ CREATE TRIGGER epoch_immutable_trg
     BEFORE UPDATE OR DELETE OR TRUNCATE ON durable.epoch
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
--- No writer can forget the lock that runtimes rely on.
+-- Acquires the epoch lock for every change to the store row, including manual ones.
 CREATE FUNCTION durable.guard_store_change() RETURNS trigger
     LANGUAGE plpgsql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
     SET lock_timeout = '200ms'
 AS
 $$

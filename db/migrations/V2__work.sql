@@ -1,10 +1,11 @@
--- Tenants, contracts, Work and everything that happens to it.
+-- Scopes, contracts, jobs and their history.
 --
--- One rule carries the design: a row of dispatch is a Work that has not ended, and it says who may run it. A change of that locks the row FOR UPDATE; a handoff, which needs it to stay as it is, locks it FOR KEY SHARE.
--- Locks are taken in one order: epoch and scope (advisory), work, dispatch, permit, rows of the application.
+-- Each unfinished job has one dispatch row, which determines who may run it. State changes lock that row FOR UPDATE; a
+-- handoff locks it FOR KEY SHARE to prevent them.
+-- Lock order: epoch and scope (advisory), work, dispatch, permit, application rows.
 --
--- There are no foreign keys and few CHECKs on the rows of the hot path: only the library's statements write them, and
--- each check costs a tenth of a step.
+-- Hot-path tables have no foreign keys and few CHECK constraints: only the library writes to them, and each check adds
+-- measurable cost.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
 CREATE TYPE durable.provider_safety AS ENUM ('idempotent', 'provider_keyed', 'reconcile_before_retry', 'manual_resolution');
@@ -16,11 +17,11 @@ CREATE TYPE durable.final_state AS ENUM ('failed', 'canceled');
 
 CREATE TABLE durable.scope
 (
-    scope_key     bigint      NOT NULL,
-    scope_id      text        COLLATE "C" NOT NULL,
-    created_at    timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
-    disabled_at   timestamptz,
-    disabled_by   text,
+    scope_key      bigint      NOT NULL,
+    scope_id       text        COLLATE "C" NOT NULL,
+    created_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    disabled_at    timestamptz,
+    disabled_by    text,
     disable_reason text,
     CONSTRAINT scope_pk PRIMARY KEY (scope_key),
     CONSTRAINT scope_scope_id_key UNIQUE (scope_id),
@@ -29,19 +30,19 @@ CREATE TABLE durable.scope
     CONSTRAINT scope_disabled_check CHECK (num_nulls(disabled_at, disabled_by, disable_reason) IN (0, 3))
 );
 
-COMMENT ON TABLE durable.scope IS 'A tenant. Disabled is for ever.';
+COMMENT ON TABLE durable.scope IS 'An isolation boundary, usually a tenant. Disabling a scope is permanent.';
 
--- The library takes the lock before; this is for writers that forget it.
+-- Acquires the scope lock for manual updates. The library already holds it at this point.
 CREATE FUNCTION durable.guard_scope_change() RETURNS trigger
     LANGUAGE plpgsql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
     SET lock_timeout = '200ms'
 AS
 $$
 BEGIN
     PERFORM pg_catalog.pg_advisory_xact_lock(OLD.scope_key);
     IF OLD.disabled_at IS NOT NULL THEN
-        RAISE EXCEPTION 'A disabled scope stays as it is' USING ERRCODE = 'object_not_in_prerequisite_state';
+        RAISE EXCEPTION 'A disabled scope cannot be changed' USING ERRCODE = 'object_not_in_prerequisite_state';
     END IF;
     RETURN NEW;
 END
@@ -56,28 +57,29 @@ CREATE TRIGGER scope_no_delete_trg
 
 CREATE TABLE durable.contract
 (
-    contract_key       bigint  NOT NULL,
-    name               text    COLLATE "C" NOT NULL,
-    version            text    COLLATE "C" NOT NULL,
-    payload_format     text    NOT NULL,
-    result_format      text    NOT NULL,
-    provider_safety    durable.provider_safety NOT NULL,
-    max_attempts       integer NOT NULL,
-    retry_initial      interval NOT NULL,
-    retry_maximum      interval NOT NULL,
-    max_age            interval,
-    attempt_offsets    bigint[],
-    lease_duration     interval NOT NULL,
-    attempt_timeout interval NOT NULL,
-    notify_on_completion         boolean  NOT NULL DEFAULT false,
+    contract_key         bigint      NOT NULL,
+    name                 text        COLLATE "C" NOT NULL,
+    version              text        COLLATE "C" NOT NULL,
+    payload_format       text        NOT NULL,
+    result_format        text        NOT NULL,
+    provider_safety      durable.provider_safety NOT NULL,
+    max_attempts         integer     NOT NULL,
+    retry_initial        interval    NOT NULL,
+    retry_maximum        interval    NOT NULL,
+    max_age              interval,
+    attempt_offsets      bigint[],
+    lease_duration       interval    NOT NULL,
+    attempt_timeout      interval    NOT NULL,
+    notify_on_completion boolean     NOT NULL DEFAULT false,
     CONSTRAINT contract_pk PRIMARY KEY (contract_key)
 );
 
-COMMENT ON TABLE durable.contract IS 'What a Work was accepted with: a definition of the application and its policies. '
-    'Another policy is another row, so that a Work keeps its own. The key is a digest of all other columns.';
-COMMENT ON COLUMN durable.contract.max_age IS 'No attempt begins later than this after the first was due.';
-COMMENT ON COLUMN durable.contract.notify_on_completion IS 'The application is told when a Work has ended.';
-COMMENT ON COLUMN durable.contract.attempt_offsets IS 'Attempt plan: when each attempt is due, in microseconds from acceptance on.';
+COMMENT ON TABLE durable.contract IS
+    'The contract and policies that a job was enqueued with. The key is a digest of the other columns, so a policy change adds a row.';
+COMMENT ON COLUMN durable.contract.max_age IS 'Maximum time between the first due time and the start of any attempt.';
+COMMENT ON COLUMN durable.contract.notify_on_completion IS 'Whether a completion callback runs when a job finishes.';
+COMMENT ON COLUMN durable.contract.attempt_offsets IS
+    'Fixed retry schedule: the due time of each attempt, in microseconds after enqueueing.';
 
 CREATE INDEX contract_name_version_idx ON durable.contract (name, version);
 
@@ -95,20 +97,21 @@ CREATE TABLE durable.worker
     CONSTRAINT worker_display_name_check CHECK (length(display_name) BETWEEN 1 AND 200)
 );
 
-COMMENT ON COLUMN durable.worker.idle_until IS 'Until then the worker listens and has nothing to do: acceptances notify it.';
+COMMENT ON COLUMN durable.worker.idle_until IS
+    'Until this time the worker is idle and listening, so enqueueing sends it a notification.';
 
 CREATE INDEX worker_idle_until_idx ON durable.worker (idle_until) WHERE idle_until IS NOT NULL;
 
--- Written once; again only when the Work fails, is canceled, is run again, or loses its payload to retention.
+-- A row is updated only when the job fails, is canceled, is retried by an operator or is purged.
 CREATE TABLE durable.work
 (
     enqueued_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
-    finished_at        timestamptz,
+    finished_at     timestamptz,
     deadline_at     timestamptz,
     scope_key       bigint      NOT NULL,
     contract_key    bigint      NOT NULL,
     revision        integer,
-    final_state           durable.final_state,
+    final_state     durable.final_state,
     work_id         uuid        NOT NULL,
     fingerprint     bytea       NOT NULL,
     contract_name   text        COLLATE "C" NOT NULL,
@@ -120,75 +123,80 @@ CREATE TABLE durable.work
     CONSTRAINT work_idempotency_key_key UNIQUE (scope_key, idempotency_key, contract_name)
 ) WITH (fillfactor = 100);
 
--- Made after the other two: of indexes that look equally good, as all three do in an empty table, PostgreSQL takes the youngest.
--- Each Work that is taken is found by this one.
+-- Created last because the planner prefers the newest index when costs are equal, as in an empty table. Claims must use
+-- this index.
 ALTER TABLE durable.work ADD CONSTRAINT work_pk PRIMARY KEY (scope_key, work_id);
 
--- Three indexes begin with the scope. Where most scopes have one row, PostgreSQL would take any of them for the search by a key
--- or an id, and read the whole scope where one is large. So it is told that a scope has many rows.
+-- Several indexes start with scope_key. If most scopes have one row, the planner treats them as equivalent and may scan an
+-- entire large scope. This override makes it assume that every scope is large.
 ALTER TABLE durable.work ALTER COLUMN scope_key SET (n_distinct = 1);
 
-COMMENT ON TABLE durable.work IS 'What was accepted. While the Work has not ended, dispatch says the rest; a success is told by its permit.';
-COMMENT ON COLUMN durable.work.work_id IS 'Ordered by time, so that retention walks along the key. It is also the key that the provider gets.';
-COMMENT ON COLUMN durable.work.final_state IS 'Set, with finished_at, revision, code and the deadline, when the Work failed or was canceled: '
-    'what it needs to be run again.';
-COMMENT ON COLUMN durable.work.headers IS 'Names and values in turns, as the acceptor gave them.';
-COMMENT ON COLUMN durable.work.payload IS 'Null after retention: then only the identity is remembered.';
+COMMENT ON TABLE durable.work IS 'Enqueued jobs. The state of an unfinished job is in dispatch; success is recorded in permit.';
+COMMENT ON COLUMN durable.work.work_id IS
+    'Time-ordered, so that retention can use a range scan. Also the idempotency key sent to the provider.';
+COMMENT ON COLUMN durable.work.final_state IS
+    'Set when the job fails or is canceled, together with finished_at, revision, code and deadline_at.';
+COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
+COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
 
--- The few that failed or were canceled, for operators and for retention.
+-- Finds failed and canceled jobs for operators and retention.
 CREATE INDEX work_final_state_idx ON durable.work (scope_key, work_id) WHERE final_state IS NOT NULL AND payload IS NOT NULL;
 
 CREATE TABLE durable.dispatch
 (
-    due_at              timestamptz NOT NULL,
-    leased_at           timestamptz,
-    lease_expires_at    timestamptz,
-    deadline_at         timestamptz,
-    start_deadline_at       timestamptz,
-    cancel_requested_at timestamptz,
-    reconcile_at              timestamptz,
-    scope_key           bigint      NOT NULL,
-    contract_key        bigint      NOT NULL,
-    epoch_no            integer     NOT NULL,
-    revision            integer     NOT NULL DEFAULT 1,
-    lease_generation    integer     NOT NULL DEFAULT 0,
-    attempt             integer     NOT NULL DEFAULT 0,
-    lost_lease_count                smallint    NOT NULL DEFAULT 0,
-    decode_failure_count            smallint    NOT NULL DEFAULT 0,
-    reconcile_count               smallint    NOT NULL DEFAULT 0,
-    rank                smallint    NOT NULL DEFAULT 4,
-    state               durable.dispatch_state NOT NULL DEFAULT 'ready',
-    reason              durable.suspend_reason,
+    due_at               timestamptz NOT NULL,
+    leased_at            timestamptz,
+    lease_expires_at     timestamptz,
+    deadline_at          timestamptz,
+    start_deadline_at    timestamptz,
+    cancel_requested_at  timestamptz,
+    reconcile_at         timestamptz,
+    scope_key            bigint      NOT NULL,
+    contract_key         bigint      NOT NULL,
+    epoch_no             integer     NOT NULL,
+    revision             integer     NOT NULL DEFAULT 1,
+    lease_generation     integer     NOT NULL DEFAULT 0,
+    attempt              integer     NOT NULL DEFAULT 0,
+    lost_lease_count     smallint    NOT NULL DEFAULT 0,
+    decode_failure_count smallint    NOT NULL DEFAULT 0,
+    reconcile_count      smallint    NOT NULL DEFAULT 0,
+    rank                 smallint    NOT NULL DEFAULT 4,
+    state                durable.dispatch_state NOT NULL DEFAULT 'ready',
+    reason               durable.suspend_reason,
     ambiguous            boolean     NOT NULL DEFAULT false,
-    notify_on_completion          boolean     NOT NULL DEFAULT false,
-    work_id             uuid        NOT NULL,
-    lease_owner         uuid,
+    notify_on_completion boolean     NOT NULL DEFAULT false,
+    work_id              uuid        NOT NULL,
+    lease_owner          uuid,
     CONSTRAINT dispatch_pk PRIMARY KEY (scope_key, work_id)
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);
 
-COMMENT ON TABLE durable.dispatch IS 'A Work that has not ended, and everything about it that changes.';
-COMMENT ON COLUMN durable.dispatch.due_at IS 'Ready: when it may run. Suspended: since when.';
-COMMENT ON COLUMN durable.dispatch.start_deadline_at IS 'No attempt begins at this moment or later: acceptance, the delay of the request and the max_age of the contract.';
-COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'Suspended: when a reconciler may be asked about the effect.';
-COMMENT ON COLUMN durable.dispatch.revision IS 'Grows with every change but the renewal of a lease.';
-COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token: grows with every claim and never goes back.';
-COMMENT ON COLUMN durable.dispatch.attempt IS 'Attempts that count.';
-COMMENT ON COLUMN durable.dispatch.lost_lease_count IS 'Claims that ended without a report: up to a hundred do not count as attempts.';
-COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'How often in a row a worker could not read the payload or build the executor.';
-COMMENT ON COLUMN durable.dispatch.rank IS 'Nine less the priority: the lowest goes first, so that all columns of the index run the same way.';
-COMMENT ON COLUMN durable.dispatch.ambiguous IS 'An earlier effect is possible: an unresolved permit, or a restored store. Then the Work ends neither as failed nor as canceled.';
+COMMENT ON TABLE durable.dispatch IS 'The mutable state of each unfinished job.';
+COMMENT ON COLUMN durable.dispatch.due_at IS 'The earliest start time of a ready job, or the time at which a job was suspended.';
+COMMENT ON COLUMN durable.dispatch.start_deadline_at IS
+    'No attempt starts at or after this time: enqueue time plus delay plus contract.max_age.';
+COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'When the next reconciliation of a suspended job is due.';
+COMMENT ON COLUMN durable.dispatch.revision IS 'Incremented by every change except a lease renewal.';
+COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token. Incremented by every claim and never reset.';
+COMMENT ON COLUMN durable.dispatch.attempt IS 'The number of attempts that count toward max_attempts.';
+COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
+    'Leases that expired without an outcome. The first 100 do not count as attempts.';
+COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures to decode the payload or create the executor.';
+COMMENT ON COLUMN durable.dispatch.rank IS
+    '9 minus the priority. The lowest rank runs first, so all index columns are ascending.';
+COMMENT ON COLUMN durable.dispatch.ambiguous IS
+    'An earlier effect may have happened (unresolved permit or restore), so the job cannot finish as failed or canceled.';
 
--- Lane by lane: one contract of one tenant at one rank, by due time. Work of another epoch is another part of the index.
+-- Orders each partition (epoch, contract, scope and rank) by due time.
 CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
--- By owner and not by time of expiry: a renewal changes no index.
+-- Indexes the owner rather than the expiry time, so that lease renewals update no index.
 CREATE INDEX dispatch_leased_idx ON durable.dispatch (lease_owner) WHERE state = 'leased';
--- When the last moment of a Work has passed before it was taken, it is ended: only those that have one are here.
+-- Finds ready jobs whose deadline passed before they were claimed.
 CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, start_deadline_at))
     WHERE state = 'ready' AND least(deadline_at, start_deadline_at) IS NOT NULL;
 CREATE INDEX dispatch_suspended_idx ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
 CREATE INDEX dispatch_reconcile_idx ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 
--- One row for each effect that was allowed, committed before the effect.
+-- Each row authorizes one effect and is committed before that effect.
 CREATE TABLE durable.permit
 (
     granted_at       timestamptz NOT NULL,
@@ -205,33 +213,35 @@ CREATE TABLE durable.permit
     CONSTRAINT permit_pk PRIMARY KEY (scope_key, work_id, lease_generation)
 ) WITH (fillfactor = 85);
 
-COMMENT ON TABLE durable.permit IS 'Who might cause which effect, since when, and what became of it.';
-COMMENT ON COLUMN durable.permit.lease_owner IS 'Null: made from evidence, since the row of that effect was lost with a restored store.';
+COMMENT ON TABLE durable.permit IS 'The authorization and outcome of each attempt.';
+COMMENT ON COLUMN durable.permit.lease_owner IS
+    'Null if the permit was recreated from evidence after a restore lost the original.';
 
--- The application has to be told that a Work has ended. Written by the transaction that ends it, be it a worker's, the application's or an operator's; removed
--- by the transaction in which the application is told.
+-- A row is inserted by the transaction that finishes a job and deleted by the transaction that runs its completion
+-- callback.
 CREATE TABLE durable.completion_event
 (
     due_at       timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     scope_key    bigint      NOT NULL,
     contract_key bigint      NOT NULL,
     revision     integer     NOT NULL,
-    attempts        integer     NOT NULL DEFAULT 0,
+    attempts     integer     NOT NULL DEFAULT 0,
     work_id      uuid        NOT NULL,
     code         text,
     CONSTRAINT completion_event_pk PRIMARY KEY (scope_key, work_id, revision)
 );
 
-COMMENT ON TABLE durable.completion_event IS 'An end of a Work that its application has not been told of yet.';
-COMMENT ON COLUMN durable.completion_event.revision IS 'That of the Work when it ended: it can be run again and end again.';
-COMMENT ON COLUMN durable.completion_event.code IS 'Why the application could not be told at the last try.';
+COMMENT ON TABLE durable.completion_event IS 'Finished jobs whose completion callback is pending.';
+COMMENT ON COLUMN durable.completion_event.revision IS
+    'The revision at which the job finished. A retried job can finish more than once.';
+COMMENT ON COLUMN durable.completion_event.code IS 'The error code of the last failed callback.';
 
 CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, due_at);
 
--- The end of a Work is the removal of its dispatch row: no way to end one can forget the notice.
+-- Every way of finishing a job deletes its dispatch row, so this trigger covers them all.
 CREATE FUNCTION durable.insert_completion_event() RETURNS trigger
     LANGUAGE plpgsql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
 AS
 $$
 BEGIN
@@ -245,7 +255,7 @@ CREATE TRIGGER dispatch_completion_event_trg
     AFTER DELETE ON durable.dispatch
     FOR EACH ROW WHEN (OLD.notify_on_completion) EXECUTE FUNCTION durable.insert_completion_event();
 
--- Events that no other row tells: suspensions, decisions of people, late reports.
+-- History that cannot be derived from other tables: suspensions, operator commands and late outcomes.
 CREATE TABLE durable.work_event
 (
     recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
@@ -262,15 +272,15 @@ CREATE TABLE durable.work_event
 
 CREATE TABLE durable.operator_command
 (
-    scope_key         bigint      NOT NULL,
-    command_id        text        COLLATE "C" NOT NULL,
-    fingerprint       bytea       NOT NULL,
-    kind              text        NOT NULL,
-    work_id           uuid,
-    actor             text        NOT NULL,
-    reason            text        NOT NULL,
-    affected          bigint      NOT NULL,
-    performed_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    scope_key    bigint      NOT NULL,
+    command_id   text        COLLATE "C" NOT NULL,
+    fingerprint  bytea       NOT NULL,
+    kind         text        NOT NULL,
+    work_id      uuid,
+    actor        text        NOT NULL,
+    reason       text        NOT NULL,
+    affected     bigint      NOT NULL,
+    performed_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     CONSTRAINT operator_command_pk PRIMARY KEY (scope_key, command_id),
     CONSTRAINT operator_command_command_id_check CHECK (length(command_id) BETWEEN 1 AND 200),
     CONSTRAINT operator_command_fingerprint_check CHECK (octet_length(fingerprint) = 32),
@@ -278,10 +288,10 @@ CREATE TABLE durable.operator_command
     CONSTRAINT operator_command_reason_check CHECK (length(reason) BETWEEN 1 AND 2000)
 );
 
-COMMENT ON TABLE durable.operator_command IS 'A decision of a person or a reconciler, by its own id: sent twice, it is done once.';
+COMMENT ON TABLE durable.operator_command IS 'Commands of operators and reconcilers, deduplicated by command id.';
 CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at);
 
-COMMENT ON COLUMN durable.operator_command.affected IS 'How many Works it has changed.';
+COMMENT ON COLUMN durable.operator_command.affected IS 'The number of jobs that the command changed.';
 
 CREATE TRIGGER work_event_immutable_trg
     BEFORE UPDATE OR TRUNCATE ON durable.work_event
@@ -293,9 +303,9 @@ CREATE TRIGGER permit_no_truncate_trg
     BEFORE TRUNCATE ON durable.permit
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
--- A transaction names the scopes that it works for in the setting durable.scopes, as '{key,key}'; the rows of all other
--- scopes do not exist for it. The sub-select reads the setting once per statement. IS TRUE keeps PostgreSQL from using
--- the rule to find rows: it would read a whole tenant. Unset or empty means: no row.
+-- A transaction sees only the scopes listed in the durable.scopes setting, formatted as '{key,key}'; none if it is unset
+-- or empty. The subquery evaluates the setting once per statement. IS TRUE stops the planner from using the policy as an
+-- index condition, which would scan a whole scope.
 DO
 $$
     DECLARE

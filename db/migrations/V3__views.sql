@@ -1,8 +1,8 @@
--- Views: where there is something to do, the state of a Work, and its history.
+-- Views for polling, job state and job history.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
--- The one thing that is seen across tenants: no payload, no name, no key of the application. A view and not a function,
--- because PostgreSQL plans it into the statement that asks. It reads with the rights of its owner, who needs this policy.
+-- Polling crosses scopes, so its view exposes no application data. Unlike a function, a view is planned as part of the
+-- calling query. It reads with the owner's privileges, which requires this policy.
 CREATE POLICY owner_select ON durable.dispatch FOR SELECT TO CURRENT_USER USING (true);
 
 CREATE VIEW durable.dispatch_queue AS
@@ -10,7 +10,7 @@ SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation,
        least(deadline_at, start_deadline_at) AS expires_at
 FROM durable.dispatch;
 
-COMMENT ON VIEW durable.dispatch_queue IS 'Where there is something to do, in every scope. For the dispatcher.';
+COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for the dispatcher role.';
 
 CREATE POLICY owner_select ON durable.completion_event FOR SELECT TO CURRENT_USER USING (true);
 
@@ -18,7 +18,7 @@ CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, attempts
 FROM durable.completion_event;
 
-COMMENT ON VIEW durable.due_completion_event IS 'Ends that applications have to be told of, in every scope. For the dispatcher.';
+COMMENT ON VIEW durable.due_completion_event IS 'Pending completion events in all scopes, for the dispatcher role.';
 
 CREATE POLICY owner_select ON durable.scope FOR SELECT TO CURRENT_USER USING (true);
 
@@ -47,7 +47,8 @@ FROM durable.work w
          LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
 WHERE w.payload IS NOT NULL;
 
-COMMENT ON VIEW durable.work_state IS 'State of each Work: that of dispatch until it ends, then that of work; otherwise it succeeded.';
+COMMENT ON VIEW durable.work_state IS
+    'The state of each job: from dispatch if unfinished, otherwise work.final_state, otherwise succeeded.';
 
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
@@ -72,9 +73,10 @@ FROM durable.work w
 WHERE w.final_state IS NOT NULL
   AND w.payload IS NOT NULL;
 
-COMMENT ON VIEW durable.work_history IS 'What happened to each Work, read from the rows that were written anyway. Order by recorded_at, lease_generation, step.';
+COMMENT ON VIEW durable.work_history IS
+    'The history of each job, derived from work, permit and work_event. Order by recorded_at, lease_generation, step.';
 
--- Published: applications join their own rows with it. The names of its columns and states are a promise.
+-- Public SQL API: applications join their tables to this view, so its column names and state values are stable.
 CREATE VIEW durable.work_status WITH (security_invoker = true) AS
 SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, c.name AS contract, upper(s.state) AS state,
        CASE
@@ -86,17 +88,16 @@ FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
          JOIN durable.contract c ON c.contract_key = s.contract_key;
 
-COMMENT ON VIEW durable.work_status IS 'Work as applications may read it, in the scope that the transaction has named with '
-    'read_scope. Join by scope and key, which have an index.';
-COMMENT ON COLUMN durable.work_status.code IS 'Why the Work waits, failed or was canceled.';
+COMMENT ON VIEW durable.work_status IS
+    'Job status for applications. Call read_scope() first, and join on scope, key and contract.';
+COMMENT ON COLUMN durable.work_status.code IS 'Why the job is waiting, failed or was canceled.';
 
 CREATE FUNCTION durable.read_scope(scope text) RETURNS void
     LANGUAGE sql
-    SET search_path = ''
+    SET search_path = pg_catalog, pg_temp
     RETURN pg_catalog.set_config('durable.scopes', '{' || durable.scope_key(scope) || '}', true);
 
-COMMENT ON FUNCTION durable.read_scope(text) IS 'Lets the statements that follow in this transaction see the Work of a scope, '
-    'and of no other.';
+COMMENT ON FUNCTION durable.read_scope(text) IS 'Makes only the given scope visible for the rest of the transaction.';
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -1,4 +1,4 @@
--- Creates the five roles for tests. A production host creates its own, with its own secrets.
+-- Creates the five roles for tests. In production, create your own roles with separate passwords.
 --
 --   PGOPTIONS="-c durable.example_password=..." psql -v ON_ERROR_STOP=1 -f db/roles/create-example-roles.sql
 --
@@ -26,7 +26,7 @@ $$
                         EXECUTE format('ALTER ROLE %I LOGIN PASSWORD %L', role_name, password);
                     END IF;
                 EXCEPTION
-                    -- Roles belong to the whole server: another database may be set up at the same time.
+                    -- Roles are server-wide, so the setup of another database may create them concurrently.
                     WHEN duplicate_object OR unique_violation THEN NULL;
                 END;
             END LOOP;

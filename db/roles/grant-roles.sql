@@ -1,13 +1,12 @@
--- Grants the service roles what the view durable.service_grant says, and nothing else. Run it after every migration:
+-- Grants the service roles exactly the privileges in durable.service_grant. Run it after every migration:
 --
 --   PGOPTIONS="-c durable.owner_role=durable_owner -c durable.dispatcher_role=durable_dispatcher \
 --              -c durable.runtime_role=durable_runtime -c durable.operator_role=durable_operator \
 --              -c durable.retention_role=durable_retention -c durable.viewer_role=durable_viewer" \
 --   psql -v ON_ERROR_STOP=1 -f db/roles/grant-roles.sql
 --
--- It must be run by the owner (or a superuser), is one statement, and changes nothing when a check fails. Roles are the
--- host's: create them beforehand. Running it again is harmless. The retention and the viewer
--- role may be left out.
+-- Run it as the owner or a superuser. The script is atomic and idempotent. The roles must already exist; the retention
+-- and viewer roles are optional.
 DO
 $$
     DECLARE
@@ -24,7 +23,7 @@ $$
         service         record;
         offender        text;
     BEGIN
-        -- 1. All roles are named, exist and differ.
+        -- 1. All required roles must be set, exist and be distinct.
         IF owner_role IS NULL OR dispatcher_role IS NULL OR runtime_role IS NULL OR operator_role IS NULL THEN
             RAISE EXCEPTION 'Set durable.owner_role, durable.dispatcher_role, durable.runtime_role and durable.operator_role'
                 USING ERRCODE = 'invalid_parameter_value';
@@ -44,7 +43,7 @@ $$
                 USING ERRCODE = 'invalid_parameter_value';
         END IF;
 
-        -- 2. The schema is there and belongs to the owner, wholly.
+        -- 2. The schema must exist, and the owner must own all of its objects.
         IF to_regclass('durable.dispatch') IS NULL THEN
             RAISE EXCEPTION 'Schema durable is missing or not migrated. Run the Flyway migrations first'
                 USING ERRCODE = 'undefined_table';
@@ -66,7 +65,7 @@ $$
                 USING ERRCODE = 'object_not_in_prerequisite_state';
         END IF;
 
-        -- 3. No service role could step around row-level security or the grants below.
+        -- 3. No service role may be able to bypass row-level security or these grants.
         FOR service IN SELECT r.* FROM pg_roles r WHERE r.rolname = ANY (service_roles)
             LOOP
                 IF service.rolsuper OR service.rolbypassrls OR service.rolcreaterole OR service.rolcreatedb THEN
@@ -87,8 +86,8 @@ $$
                 END IF;
             END LOOP;
 
-        -- 4. Earlier grants go, so that the grants below are all there is: also that of roles which are no
-        --    service any more. A role that may do nothing but read, such as a monitor of the host's, is left alone.
+        -- 4. Find the roles to revoke from: current and former service roles. Other read-only roles, such as a monitoring
+        -- role, keep their privileges.
         SELECT string_agg(format('%I', named), ', ') INTO services FROM unnest(service_roles) AS named;
         SELECT string_agg(DISTINCT r.rolname::regrole::text, ', ')
         INTO former
@@ -108,7 +107,7 @@ $$
           AND (g.privilege_type NOT IN ('SELECT', 'USAGE') OR g.is_grantable);
         grantees := concat_ws(', ', services, former);
 
-        -- 5. The grants. PostgreSQL says 'tuple concurrently updated' when another session changes privileges at the same time.
+        -- 5. Revoke and grant. Retry on 'tuple concurrently updated', which a concurrent privilege change causes.
         PERFORM pg_advisory_xact_lock(hashtextextended('durable grants', 0));
         FOR attempt IN 1..20
             LOOP

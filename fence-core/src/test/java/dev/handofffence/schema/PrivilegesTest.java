@@ -142,8 +142,7 @@ class PrivilegesTest {
     }
     assertThat(columnsForTheDispatcher("dispatch_queue"))
         .isEqualTo(
-            "reconcile_at contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank scope_key"
-                + " state work_id");
+            "contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
     assertThat(columnsForTheDispatcher("due_completion_event"))
         .isEqualTo("contract_key due_at revision scope_key tries work_id");
   }

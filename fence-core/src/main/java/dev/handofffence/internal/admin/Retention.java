@@ -140,7 +140,7 @@ final class Retention {
 
     private static Binds binds(Duration ttl, Cursor cursor) {
       return new Binds()
-          .set(RetentionSql.KEEP_SECONDS, ttl.toSeconds())
+          .set(RetentionSql.TTL_SECONDS, ttl.toSeconds())
           .set(RetentionSql.MAX_ROWS, BATCH_SIZE)
           .set(RetentionSql.FROM_SCOPE, cursor.scopeKey())
           .set(RetentionSql.AFTER_WORK, cursor.workId());

@@ -17,20 +17,20 @@ import org.jooq.impl.SQLDataType;
 /** Calls to the purge functions. Each call is one short transaction. */
 final class RetentionSql {
 
-  static final Param<Long> KEEP_SECONDS = param("keep_seconds", SQLDataType.BIGINT);
+  static final Param<Long> TTL_SECONDS = param("ttl_seconds", SQLDataType.BIGINT);
   static final Param<Long> FROM_SCOPE = param("from_scope", SQLDataType.BIGINT);
   static final Param<UUID> AFTER_WORK = param("after_work", SQLDataType.UUID);
   static final Param<Integer> MAX_ROWS = param("max_rows", SQLDataType.INTEGER);
   static final Param<String[]> STATES = param("states", SQLDataType.CLOB.array());
 
   static final RemoveFinishedWork WORK =
-      REMOVE_FINISHED_WORK(KEEP_SECONDS, STATES, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+      REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
 
   static final RemoveExpiredKeys KEYS =
-      REMOVE_EXPIRED_KEYS(KEEP_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
+      REMOVE_EXPIRED_KEYS(TTL_SECONDS, FROM_SCOPE, AFTER_WORK, MAX_ROWS);
 
   static final Field<Integer> REMOVED_WORKERS =
-      Routines.removeWorkers(KEEP_SECONDS, MAX_ROWS).as("removed");
+      Routines.removeWorkers(TTL_SECONDS, MAX_ROWS).as("removed");
 
   static final Statement REMOVE_WORK =
       Statement.ofRows(select(WORK.SCOPE, WORK.LAST_WORK, WORK.EXAMINED, WORK.REMOVED).from(WORK));

@@ -47,16 +47,16 @@ class DoctorCommandTest {
       delimiter = '|',
       textBlock =
           """
-          ALTER ROLE %p_runtime IN DATABASE %d SET lock_timeout = 0                        | wait for a lock without an end       | sql
-          ALTER ROLE %p_runtime IN DATABASE %d SET lock_timeout = '1min'                   | wait for a lock longer               | sql
-          ALTER ROLE %p_runtime IN DATABASE %d SET statement_timeout = 0                   | run a statement without an end       | sql
-          ALTER ROLE %p_runtime IN DATABASE %d SET idle_in_transaction_session_timeout = 0 | keep an idle transaction open        | sql
-          ALTER ROLE %p_runtime IN DATABASE %d SET synchronous_commit = off                | lose a commit                        | sql
+          ALTER ROLE %p_runtime IN DATABASE %d SET lock_timeout = 0                        | wait for a lock indefinitely         | sql
+          ALTER ROLE %p_runtime IN DATABASE %d SET lock_timeout = '1min'                   | before the lock timeout              | sql
+          ALTER ROLE %p_runtime IN DATABASE %d SET statement_timeout = 0                   | run a statement indefinitely         | sql
+          ALTER ROLE %p_runtime IN DATABASE %d SET idle_in_transaction_session_timeout = 0 | stay idle in a transaction           | sql
+          ALTER ROLE %p_runtime IN DATABASE %d SET synchronous_commit = off                | lose commits                         | sql
           ALTER ROLE %p_runtime IN DATABASE %d SET default_transaction_isolation = 'serializable' | not use the fence             | sql
-          ALTER ROLE %p_runtime CONNECTION LIMIT 3                                         | may open 3 connections               | sql
-          ALTER ROLE %p_operator BYPASSRLS                                                 | can see every tenant                 | sql
+          ALTER ROLE %p_runtime CONNECTION LIMIT 3                                         | limited to 3 connections             | sql
+          ALTER ROLE %p_operator BYPASSRLS                                                 | privileged attributes: BYPASSRLS     | sql
           GRANT %p_owner TO %p_dispatcher                                                  | is a member of                       | sql
-          REVOKE SELECT ON durable.contract FROM %p_runtime                                | lacks what the runtime needs         | migrate
+          REVOKE SELECT ON durable.contract FROM %p_runtime                                | lacks runtime privileges             | migrate
           GRANT DELETE ON durable.work TO %p_operator                                      | does not need: DELETE on work        | migrate
           """)
   void misconfiguration_isReportedWithAWorkingFix(String fault, String named, String fix)
@@ -105,7 +105,8 @@ class DoctorCommandTest {
           .singleElement()
           .satisfies(
               finding -> {
-                assertThat(finding.get("message").asText()).startsWith("A pooler is between");
+                assertThat(finding.get("message").asText())
+                    .startsWith("The connection goes through a pooler");
                 assertThat(finding.get("fix").asText()).startsWith("Set prepareThreshold=0");
               });
       String url =
