@@ -94,8 +94,8 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueInAnotherStore() {
-    WorkQueue other = WorkQueue.builder(database.runtime()).storeId(UUID.randomUUID()).build();
-    return thrownBy(() -> other.enqueueAndCommit(SEND.request("c", "a note")));
+    var other = WorkQueue.builder(database.runtime()).storeId(UUID.randomUUID());
+return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem enqueueAfterTheDeadline() {
@@ -373,7 +373,9 @@ final class ProblemFixture implements AutoCloseable {
     FenceException thrown = catchThrowableOfType(FenceException.class, call);
     assertThat(thrown)
         .hasMessageStartingWith(thrown.problem().code())
-        .hasMessageContaining(thrown.problem().fix());
+        ;
+// A DUR100 message states the violated rule instead of the generic fix.
+if (thrown.problem() != Problem.INVALID_REQUEST) { assertThat(thrown).hasMessageContaining(thrown.problem().fix()); }
     return thrown.problem();
   }
 

@@ -144,7 +144,7 @@ class PrivilegesTest {
         .isEqualTo(
             "contract_key due_at epoch_no expires_at lease_expires_at lease_generation rank reconcile_at scope_key state work_id");
     assertThat(columnsForTheDispatcher("due_completion_event"))
-        .isEqualTo("contract_key due_at revision scope_key tries work_id");
+        .isEqualTo("attempts contract_key due_at revision scope_key work_id");
   }
 
   private String columnsForTheDispatcher(String view) {

@@ -76,7 +76,7 @@ class CheckTest {
     assertThatThrownBy(store::storeId)
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR400")
-        .hasMessageContaining("Apply the Flyway migrations")
+        .hasMessageContaining("WorkStore.deploy()")
         .hasMessageNotContaining("Observed");
   }
 

@@ -46,7 +46,7 @@ class InvalidInputTest {
     String empty = server.createDatabase();
     try {
       assertThatThrownBy(() -> enqueue(server.superuser(empty))).hasMessageContaining("DUR400");
-      assertThat(Problem.SCHEMA_MISSING.fix()).contains("Apply the Flyway migrations");
+      assertThat(Problem.SCHEMA_MISSING.fix()).contains("WorkStore.deploy()");
     } finally {
       server.dropDatabase(empty);
     }

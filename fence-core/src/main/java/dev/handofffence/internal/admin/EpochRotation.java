@@ -59,7 +59,7 @@ final class EpochRotation {
             Problem.STORE_BUSY,
             "Epoch rotation timed out waiting for the backends with pids "
                 + BlockingBackends.namedIn(e)
-                + "; nothing was changed. Retry when their transactions have finished",
+                + "; nothing was changed. Retry when their transactions have finished.",
             e);
       }
       throw e;
