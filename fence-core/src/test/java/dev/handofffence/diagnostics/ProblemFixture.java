@@ -95,7 +95,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem enqueueInAnotherStore() {
     var other = WorkQueue.builder(database.runtime()).storeId(UUID.randomUUID());
-return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")));
+    return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem enqueueAfterTheDeadline() {
@@ -371,11 +371,11 @@ return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")
 
   private static Problem thrownBy(ThrowingCallable call) {
     FenceException thrown = catchThrowableOfType(FenceException.class, call);
-    assertThat(thrown)
-        .hasMessageStartingWith(thrown.problem().code())
-        ;
-// A DUR100 message states the violated rule instead of the generic fix.
-if (thrown.problem() != Problem.INVALID_REQUEST) { assertThat(thrown).hasMessageContaining(thrown.problem().fix()); }
+    assertThat(thrown).hasMessageStartingWith(thrown.problem().code());
+    // A DUR100 message states the violated rule instead of the generic fix.
+    if (thrown.problem() != Problem.INVALID_REQUEST) {
+      assertThat(thrown).hasMessageContaining(thrown.problem().fix());
+    }
     return thrown.problem();
   }
 
