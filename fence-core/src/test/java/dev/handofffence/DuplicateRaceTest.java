@@ -18,24 +18,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jooq.exception.DataAccessException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Concurrent requests with the same key wait for the first transaction to complete. */
 class DuplicateRaceTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
 
   @BeforeEach
   void createScope() {
     fixture.queue().enqueueAndCommit(request("k0", "zero"));
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
   }
 
   @Test

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,13 +28,8 @@ class DuplicateRequestTest {
 
   record Parcels(Set<String> codes) {}
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final EnqueueResult first = enqueue(request("k1", "one"));
-
-  @AfterAll
-  void close() {
-    fixture.close();
-  }
 
   static Stream<WorkRequest<?, ?>> repetitions() {
     Duration hour = Duration.ofHours(1);

@@ -13,19 +13,14 @@ import dev.handofffence.fixture.EnqueueFixture;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Ordering, atomicity and limits of batch enqueueing. */
 class EnqueueAllTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   @Test
   void oneRequest_isOneRoundTrip_twoForADuplicateAndThreeForAFirstUse() {

@@ -21,7 +21,7 @@ import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 import org.jooq.tools.jdbc.MockConnection;
 import org.jooq.tools.jdbc.MockResult;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,15 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Enqueueing in a transaction managed by the application. */
 class EnqueueTransactionTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
   private final ApplicationSchema application = ApplicationSchema.create(database);
   private final WorkQueue queue = fixture.queue();
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   @Test
   void commit_makesJobVisible() throws SQLException {

@@ -13,19 +13,14 @@ import dev.handofffence.fixture.Waits;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The first use of a scope creates it, and only once. */
 class FirstUseRaceTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
 
   @Test
   void concurrentFirstUse_createsOneScope() {

@@ -10,7 +10,7 @@ import dev.handofffence.fixture.EnqueueFixture;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobIdentityTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private EnqueueResult first;
   private EnqueueResult second;
 
@@ -27,11 +27,6 @@ class JobIdentityTest {
   void enqueueTwoJobs() {
     first = fixture.queue().enqueueAndCommit(request("k1", "one"));
     second = fixture.queue().enqueueAndCommit(request("k2", "two"));
-  }
-
-  @AfterAll
-  void close() {
-    fixture.close();
   }
 
   @Test

@@ -10,18 +10,13 @@ import dev.handofffence.fixture.EnqueueFixture;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Enqueueing restores the caller's {@code durable.scopes} setting. */
 class ScopeSettingTest {
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
 
   @Test
   void unsetScope_remainsUnset() throws SQLException {

@@ -13,7 +13,7 @@ import java.time.Duration;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,14 +23,9 @@ class SingleRoleTest {
 
   private static final String JOBS = "SELECT count(*) FROM durable.work";
 
-  private final SingleRoleDatabase owner = new SingleRoleDatabase();
+  @AutoClose private final SingleRoleDatabase owner = new SingleRoleDatabase();
   private final WorkQueue queue = WorkQueue.of(owner.dataSource());
   private final DSLContext db = DSL.using(owner.dataSource(), SQLDialect.POSTGRES);
-
-  @AfterEach
-  void close() {
-    owner.close();
-  }
 
   @Test
   void singleRole_supportsWholeLifecycle() {

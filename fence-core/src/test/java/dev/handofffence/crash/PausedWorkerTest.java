@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.worker.RunResult;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -20,12 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("slow")
 class PausedWorkerTest {
 
-  private final CrashFixture fixture = new CrashFixture();
-
-  @AfterEach
-  void close() {
-    fixture.close();
-  }
+  @AutoClose private final CrashFixture fixture = new CrashFixture();
 
   /** An open handoff blocks lease recovery, so the claim stays current. */
   @Test
@@ -37,7 +32,7 @@ class PausedWorkerTest {
       assertThat(tried.suspended()).isZero();
       worker.resume();
 
-      assertThat(worker.next()).contains("quarantined=0", "succeeded=4");
+      assertThat(worker.next()).contains("lateOutcomes=0", "succeeded=4");
     }
     for (ProviderSafety safety : ProviderSafety.values()) {
       assertThat(fixture.state(safety)).isEqualTo("succeeded");
@@ -58,7 +53,7 @@ class PausedWorkerTest {
       assertThat(fixture.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
       worker.resume();
 
-      assertThat(worker.next()).contains("quarantined=4", "succeeded=0");
+      assertThat(worker.next()).contains("lateOutcomes=4", "succeeded=0");
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
@@ -84,7 +79,7 @@ class PausedWorkerTest {
               "refused DUR104 RECONCILE_BEFORE_RETRY",
               "refused DUR110 IDEMPOTENT",
               "refused DUR110 PROVIDER_KEYED");
-      assertThat(worker.next()).contains("quarantined=4");
+      assertThat(worker.next()).contains("lateOutcomes=4");
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 1, "no_effect");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 1, "no_effect");
@@ -100,7 +95,7 @@ class PausedWorkerTest {
       fixture.recover();
       worker.resume();
 
-      assertThat(worker.next()).contains("quarantined=4", "succeeded=0");
+      assertThat(worker.next()).contains("lateOutcomes=4", "succeeded=0");
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
@@ -121,7 +116,7 @@ class PausedWorkerTest {
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR104 PROVIDER_KEYED");
-      assertThat(worker.next()).contains("quarantined=1");
+      assertThat(worker.next()).contains("lateOutcomes=1");
       assertThat(competitor.resume().succeeded()).isEqualTo(1);
     }
     assertThat(fixture.permits(ProviderSafety.PROVIDER_KEYED)).isEqualTo("no_effect applied");
@@ -136,7 +131,7 @@ class PausedWorkerTest {
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR105 PROVIDER_KEYED");
-      assertThat(worker.next()).contains("retried=1", "quarantined=0");
+      assertThat(worker.next()).contains("retried=1", "lateOutcomes=0");
       assertThat(worker.next()).isEqualTo("at STARTED");
       assertThat(worker.next()).contains("succeeded=1");
     }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,13 +28,8 @@ class SqlSnippetsTest {
       Pattern.compile(
           "\\b(durable_(owner|dispatcher|runtime|operator|retention|monitor)|deployer)\\b");
 
-  private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final String mark = UUID.randomUUID().toString().substring(0, 8);
-
-  @AfterAll
-  void close() {
-    database.close();
-  }
 
   static List<Page> pagesWithSql() {
     return Page.all().stream().filter(page -> !fragments(page).isEmpty()).toList();

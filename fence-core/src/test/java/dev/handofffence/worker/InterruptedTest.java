@@ -12,20 +12,15 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Interrupts in executors and codecs. */
 class InterruptedTest {
 
-  private final Store store = new Store();
+  @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> definition =
       Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
 
   @Test
   void interruptedExecutor_isAmbiguousAndTheThreadStaysInterrupted() {

@@ -7,7 +7,7 @@ import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,12 +17,7 @@ class PrivilegedWorkerTest {
 
   private static final String WARNING = "row-level security does not isolate scopes from it";
 
-  private final Store store = new Store();
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
+  @AutoClose private final Store store = new Store();
 
   @Test
   void superuser_isWarnedAboutOnce() {

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,15 +23,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class WorkerHealthTest {
 
-  private final Store store = new Store();
+  @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
 
   @Test
   void worker_isNotStartedUntilItsFirstHeartbeatAndPoll() {

@@ -6,7 +6,7 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,13 +16,8 @@ class WorkerIdleTest {
 
   private static final String IS_BUSY = "SELECT bool_and(idle_until IS NULL) FROM durable.worker";
 
-  private final Store store = new Store();
+  @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
 
   @Test
   void heartbeat_extendsTheIdleMarker() {

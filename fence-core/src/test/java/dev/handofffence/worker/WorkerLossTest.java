@@ -16,7 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,13 +26,8 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 @Timeout(300)
 class WorkerLossTest {
 
-  private final Store store = new Store();
+  @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
 
   @Test
   void terminatedSessions_areReplaced() {

@@ -28,7 +28,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jooq.exception.DataAccessException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,18 +49,13 @@ class WorkerRestartTest {
           .timeout(Duration.ofMinutes(5))
           .leaseDuration(Duration.ofSeconds(2));
 
-  private final PostgresServer server = PostgresServer.startDurable();
+  @AutoClose private final PostgresServer server = PostgresServer.startDurable();
   private final DurableDatabase database = DurableDatabase.create(server);
 
   /** Effects, deduplicated by provider key. */
   private final Map<String, String> effects = new ConcurrentHashMap<>();
 
   private final AtomicInteger calls = new AtomicInteger();
-
-  @AfterEach
-  void close() {
-    server.close();
-  }
 
   @Test
   void serverRestart_losesAndDuplicatesNoJob() {

@@ -12,7 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.postgresql.PGConnection;
@@ -25,13 +25,8 @@ class WorkerWakeTest {
   private static final String LISTENERS =
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND btrim(query, E'\\n') = 'LISTEN durable_work'";
 
-  private final Store store = new Store();
+  @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
 
   @Test
   void notification_wakesAnIdleWorker() {

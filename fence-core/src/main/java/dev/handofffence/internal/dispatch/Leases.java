@@ -192,7 +192,7 @@ public final class Leases {
 
   /**
    * Records one outcome, waiting for locks such as those of an open handoff. Idempotent. A late
-   * outcome is quarantined in the history and does not change the job's state.
+   * outcome is recorded as a late outcome and does not change the job's state.
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch does not

@@ -130,7 +130,7 @@ final class RunStats implements RunResult {
   @Override
   public synchronized String toString() {
     return ("RunResult[claimed=%d, attempts=%d, finished=%d, succeeded=%d, retried=%d,"
-            + " suspended=%d, quarantined=%d, reconciled=%d, stoppedBy=%s]")
+            + " suspended=%d, lateOutcomes=%d, reconciled=%d, stoppedBy=%s]")
         .formatted(
             claimed,
             invoked,

@@ -8,19 +8,14 @@ import dev.handofffence.FenceException;
 import dev.handofffence.fixture.DurableDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** Borrowed connections are either restored or discarded. */
 class AutocommitConnectionTest {
 
-  private final DurableDatabase database = DurableDatabase.create();
-
-  @AfterEach
-  void close() {
-    database.close();
-  }
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   /** Some pools do not reset autocommit for the next borrower. */
   @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.fixture.DurableDatabase;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,12 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConnectionModesTest {
 
-  private final DurableDatabase database = DurableDatabase.create();
-
-  @AfterAll
-  void close() {
-    database.close();
-  }
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @ParameterizedTest
   @ValueSource(

@@ -30,7 +30,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.AbstractDataSource;
@@ -41,7 +41,7 @@ class EnqueueBatcherTest {
   private static final Set<Thread.State> WAITS =
       EnumSet.of(Thread.State.WAITING, Thread.State.TIMED_WAITING);
 
-  private final EnqueueFixture fixture = new EnqueueFixture();
+  @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
   private final DurableDatabase database = fixture.database();
   private final Gate gate = new Gate();
   private final Enqueuer enqueuer = withMaxWait(Duration.ofMinutes(10));
@@ -50,11 +50,6 @@ class EnqueueBatcherTest {
   @BeforeEach
   void createScope() {
     fixture.queue().enqueueAndCommit(request("k0", "first use"));
-  }
-
-  @AfterEach
-  void close() {
-    fixture.close();
   }
 
   @Test

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class EnqueueSqlTest {
@@ -36,13 +36,8 @@ class EnqueueSqlTest {
       WorkContract.of(
           "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
 
-  private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final RequestEncoder encoder = new RequestEncoder(1024);
-
-  @AfterEach
-  void close() {
-    database.close();
-  }
 
   /** The epoch can be rotated between the diagnosis and the second insert. */
   @Test

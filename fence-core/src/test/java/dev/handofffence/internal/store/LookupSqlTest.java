@@ -9,7 +9,7 @@ import dev.handofffence.fixture.WorkRows;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class LookupSqlTest {
@@ -18,12 +18,7 @@ class LookupSqlTest {
   private static final WorkContract<String, String> SEND =
       WorkContract.of("send", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
-  private final DurableDatabase database = DurableDatabase.create();
-
-  @AfterEach
-  void close() {
-    database.close();
-  }
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   /** Lookups must stay efficient with stale statistics. */
   @Test

@@ -22,7 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jooq.DSLContext;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,12 +32,7 @@ class MissingThreadTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private final Store store = new Store();
-
-  @AfterEach
-  void close() {
-    store.close();
-  }
+  @AutoClose private final Store store = new Store();
 
   @Test
   void completionCallback_isRetried() throws Exception {
