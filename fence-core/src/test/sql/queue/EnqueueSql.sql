@@ -35,38 +35,39 @@ select
     'succeeded'
   ) as existing_state,
   (request.deadline_at <= pg_catalog.clock_timestamp()) as deadline_passed
-from rows from (
-  unnest(cast(
+from unnest(
+  cast(
     :request_work_id
     as uuid[]
-  )),
-  unnest(cast(
+  ),
+  cast(
     :request_scope_key
     as bigint[]
-  )),
-  unnest(cast(
+  ),
+  cast(
     :request_name
     as text[]
-  )),
-  unnest(cast(
+  ),
+  cast(
     :request_idempotency_key
     as text[]
-  )),
-  unnest(cast(
+  ),
+  cast(
     :request_fingerprint
     as bytea[]
-  )),
-  unnest(cast(
+  ),
+  cast(
     :request_deadline_at
     as timestamp with time zone[]
-  ))
-) as request (
+  )
+) with ordinality as request (
   work_id,
   scope_key,
   name,
   idempotency_key,
   fingerprint,
-  deadline_at
+  deadline_at,
+  ordinality
 )
   left outer join lateral (
     select durable.work.work_id, durable.work.fingerprint, durable.work.final_state
@@ -126,64 +127,64 @@ from (
     and pg_catalog.current_setting('transaction_isolation') = 'read committed'
   )
 ) as expected_store
-  cross join rows from (
-    unnest(cast(
+  cross join unnest(
+    cast(
       :request_contract_key
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_name
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_version
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_payload_format
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_result_format
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_provider_safety
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_max_attempts
       as int[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_retry_initial
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_retry_maximum
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_max_age
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_attempt_offsets
       as text[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_lease_duration
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_attempt_timeout
       as bigint[]
-    )),
-    unnest(cast(
+    ),
+    cast(
       :request_notify_on_completion
       as boolean[]
-    ))
-  ) as request (
+    )
+  ) with ordinality as request (
     contract_key,
     name,
     version,
@@ -197,7 +198,8 @@ from (
     attempt_offsets,
     lease_duration,
     attempt_timeout,
-    notify_on_completion
+    notify_on_completion,
+    ordinality
   )
 order by request.contract_key
 on conflict
@@ -235,60 +237,60 @@ with
         and pg_catalog.current_setting('transaction_isolation') = 'read committed'
       )
     ) as expected_store
-      cross join rows from (
-        unnest(cast(
+      cross join unnest(
+        cast(
           :request_work_id
           as uuid[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_scope_key
           as bigint[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_contract_key
           as bigint[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_fingerprint
           as bytea[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_name
           as text[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_idempotency_key
           as text[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_payload
           as bytea[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_rank
           as int[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_delay
           as bigint[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_deadline_at
           as timestamp with time zone[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_max_age
           as bigint[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_notify_on_completion
           as boolean[]
-        )),
-        unnest(cast(
+        ),
+        cast(
           :request_headers
           as text[]
-        ))
-      ) as request (
+        )
+      ) with ordinality as request (
         work_id,
         scope_key,
         contract_key,
@@ -301,7 +303,8 @@ with
         deadline_at,
         max_age,
         notify_on_completion,
-        headers
+        headers,
+        ordinality
       )
     where (
       (request.scope_key = any (array (select durable.scope.scope_key
@@ -413,16 +416,13 @@ from (
     and pg_catalog.current_setting('transaction_isolation') = 'read committed'
   )
 ) as expected_store
-  cross join rows from (
-    unnest(cast(
-      :request_scope_key
-      as bigint[]
-    )),
-    unnest(cast(
-      :request_scope_id
-      as text[]
-    ))
-  ) as request (scope_key, scope_id)
+  cross join unnest(cast(
+    :request_scope_key
+    as bigint[]
+  ), cast(
+    :request_scope_id
+    as text[]
+  )) with ordinality as request (scope_key, scope_id, ordinality)
 order by request.scope_key
 on conflict
 do nothing;

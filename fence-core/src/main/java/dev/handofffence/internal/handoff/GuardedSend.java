@@ -213,7 +213,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
         };
     InvocationFence fence = attempt.invocation.ownFence();
     return attempt.transactions instanceof OwnTransactions own
-        ? own.inUntouched(
+        ? own.withAnyIsolation(
             tx -> fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation))
         : attempt.transactions.inNewTransaction(
             tx -> fence.executeIn(TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation));

@@ -57,7 +57,7 @@ final class HandoffEntrySql {
                   HandoffRowsSql.SCOPE_LOCK,
                   setLocally(MARKER_SETTING, STORE.EPOCH_NO.cast(SQLDataType.VARCHAR)))
               .from(STORE)
-              .where(StoreSql.IS_OURS));
+              .where(StoreSql.IS_USABLE));
 
   private static final Statement MARK_CALLBACK =
       Statement.ofRows(
@@ -66,14 +66,14 @@ final class HandoffEntrySql {
               .where(HandoffRowsSql.PERMIT_KEY));
 
   /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */
-  private static final Statement SAVEPOINT = Statement.ofText("SAVEPOINT durable_op");
+  private static final Statement SAVEPOINT = HandoffSessionSql.OPERATION_SAVEPOINT.set();
 
   private static final Script LOCKS =
       Script.of(
           READ_SESSION_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
           HandoffRowsSql.LOCK,
-          Statement.ofText("SAVEPOINT durable_cb"),
+          HandoffSessionSql.CALLBACK_SAVEPOINT.set(),
           MARK_CALLBACK);
 
   private static final Script ENTRY = Script.of(SAVEPOINT).then(LOCKS);

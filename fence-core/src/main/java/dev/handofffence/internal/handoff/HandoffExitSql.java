@@ -97,17 +97,14 @@ final class HandoffExitSql {
               setLocally(StoreSql.SCOPES, PRIOR_SCOPES),
               setLocally(MARKER_SETTING, PRIOR_MARKER)));
 
-  private static final Statement SET_CHECK = Statement.ofText("SAVEPOINT durable_check");
-  private static final Statement BACK_TO_CHECK =
-      Statement.ofText("ROLLBACK TO SAVEPOINT durable_check");
-  private static final Statement BACK_TO_CALLBACK =
-      Statement.ofText("ROLLBACK TO SAVEPOINT durable_cb");
+  private static final Statement SET_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.set();
+  private static final Statement BACK_TO_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.rollback();
+  private static final Statement BACK_TO_CALLBACK = HandoffSessionSql.CALLBACK_SAVEPOINT.rollback();
   private static final Statement BACK_TO_OPERATION =
-      Statement.ofText("ROLLBACK TO SAVEPOINT durable_op");
-  private static final Statement RELEASE_CALLBACK =
-      Statement.ofText("RELEASE SAVEPOINT durable_cb");
+      HandoffSessionSql.OPERATION_SAVEPOINT.rollback();
+  private static final Statement RELEASE_CALLBACK = HandoffSessionSql.CALLBACK_SAVEPOINT.release();
   private static final Statement RELEASE_OPERATION =
-      Statement.ofText("RELEASE SAVEPOINT durable_op");
+      HandoffSessionSql.OPERATION_SAVEPOINT.release();
 
   private static final Script CHECK_AND_KEEP =
       Script.of(SET_CHECK, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);

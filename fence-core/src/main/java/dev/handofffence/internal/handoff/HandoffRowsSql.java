@@ -65,7 +65,7 @@ final class HandoffRowsSql {
           .as("last_locker");
 
   /** The previous statement stored the epoch number in the marker setting. */
-  private static final Field<Boolean> IS_OURS =
+  private static final Field<Boolean> IS_USABLE =
       field(
               DISPATCH
                   .STATE
@@ -78,7 +78,7 @@ final class HandoffRowsSql {
   private static final Table<?> SCOPE_ROW = scope();
   private static final Table<?> WORK_ROW = work();
   private static final Table<?> DISPATCH_ROW = dispatch();
-  private static final Field<Boolean> DISPATCH_IS_OURS = column(DISPATCH_ROW, IS_OURS);
+  private static final Field<Boolean> DISPATCH_IS_OURS = column(DISPATCH_ROW, IS_USABLE);
   private static final Table<?> PERMIT_ROW = permit();
 
   /** The first refusal that applies, or null. Evaluated after all locks are acquired. */
@@ -155,7 +155,10 @@ final class HandoffRowsSql {
     Field<UUID> key =
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
     return select(
-            IS_OURS, DISPATCH.CANCEL_REQUESTED_AT, DISPATCH.LEASE_EXPIRES_AT, DISPATCH.DEADLINE_AT)
+            IS_USABLE,
+            DISPATCH.CANCEL_REQUESTED_AT,
+            DISPATCH.LEASE_EXPIRES_AT,
+            DISPATCH.DEADLINE_AT)
         .from(DISPATCH)
         .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
         .and(DISPATCH.WORK_ID.eq(key))

@@ -6,6 +6,7 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.TransactionIdSql;
 import dev.handofffence.internal.store.StoreSql;
@@ -16,6 +17,10 @@ import org.jooq.impl.SQLDataType;
 
 /** Settings of the caller's session that a handoff reads. */
 final class HandoffSessionSql {
+
+  static final NamedSavepoint OPERATION_SAVEPOINT = NamedSavepoint.of("durable_op");
+  static final NamedSavepoint CALLBACK_SAVEPOINT = NamedSavepoint.of("durable_cb");
+  static final NamedSavepoint CHECK_SAVEPOINT = NamedSavepoint.of("durable_check");
 
   /**
    * Tracks the progress of a call: empty until the store is verified, then the epoch number, then a

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.jdbc;
 
-import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.name;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.internal.sql.RoundTrip;
@@ -15,7 +14,7 @@ import org.jooq.impl.SQLDataType;
 /** Finds the store's service roles in the system catalog, which every role can read. */
 final class GrantedRolesSql {
 
-  private static final Field<String> ROLES = field(name("roles"), SQLDataType.VARCHAR);
+  private static final Field<String> ROLES = named("roles", SQLDataType.VARCHAR);
 
   /** Recognizes each role by a privilege unique to it. Null if the current role is one of them. */
   private static final Statement SERVICE_ROLES =

@@ -30,7 +30,7 @@ public final class OwnTransactions implements TransactionRunner {
   /**
    * Saves the round trip that checks the isolation level. The body's first statement must set it.
    */
-  public <T> T inUntouched(TransactionalCallable<T> body) {
+  public <T> T withAnyIsolation(TransactionalCallable<T> body) {
     return anyIsolation.dsl().transactionResult(body);
   }
 

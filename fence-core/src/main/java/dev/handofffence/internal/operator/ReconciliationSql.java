@@ -6,7 +6,6 @@ import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.cte;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
@@ -35,6 +34,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Select;
 import org.jooq.Table;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Finds and claims suspended jobs that are due for reconciliation. */
@@ -117,7 +117,7 @@ final class ReconciliationSql {
                 select(AFTER_SCOPE, inline(0))
                     .unionAll(
                         select(column(next, DISPATCH_QUEUE.SCOPE_KEY), NUMBER.plus(inline(1)))
-                            .from(cte("visited"), lateral(next))
+                            .from(DSL.table(name("visited")), lateral(next))
                             .where(NUMBER.lt(inline(SCOPES)))));
     Table<?> due =
         ofEachContract(
@@ -134,7 +134,7 @@ final class ReconciliationSql {
     return Statement.ofRows(
         withRecursive(wanted, visited)
             .select(NUMBER, scopeKey, column(due, DISPATCH_QUEUE.WORK_ID))
-            .from(cte("visited"))
+            .from(name("visited"))
             .leftJoin(lateral(due))
             .on(trueCondition())
             .where(NUMBER.gt(inline(0)))

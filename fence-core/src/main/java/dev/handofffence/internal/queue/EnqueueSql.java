@@ -31,6 +31,7 @@ import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.Results;
@@ -195,15 +196,13 @@ final class EnqueueSql {
     }
   }
 
-  private static Binds bind(
-      StoreIdentity store, List<NewWork> jobs, List<ArrayColumn<NewWork, ?>> columns) {
+  private static Binds bind(StoreIdentity store, List<NewWork> jobs, ArrayTable<NewWork> requests) {
     Binds binds =
         StoreSql.bind(new Binds(), store)
             .set(SCOPES, sortedKeys(jobs, NewWork::scopeKey))
             .set(CONTRACTS, sortedKeys(jobs, job -> job.contract().key()))
             .set(REQUEST_COUNT, jobs.size());
-    columns.forEach(column -> column.bind(binds, jobs));
-    return binds;
+    return requests.bind(binds, jobs);
   }
 
   private static Long[] sortedKeys(List<NewWork> jobs, Function<NewWork, Long> key) {
@@ -247,10 +246,10 @@ final class EnqueueSql {
     var eligible =
         name("eligible")
             .asMaterialized(
-                select(RequestTable.JOBS.stream().map(ArrayColumn::field).toList())
+                select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
                     .select(column(store, STORE.EPOCH_NO), clock().as(WORK.ENQUEUED_AT))
                     .from(store)
-                    .crossJoin(RequestTable.of(RequestTable.JOBS))
+                    .crossJoin(RequestTable.JOBS.table())
                     .where(
                         inArray(
                             RequestTable.SCOPE_KEY.field(),
@@ -341,7 +340,7 @@ final class EnqueueSql {
   private static Table<?> expectedStore() {
     return select(STORE.EPOCH_NO)
         .from(STORE)
-        .where(StoreSql.IS_OURS)
+        .where(StoreSql.IS_USABLE)
         .and(READ_COMMITTED)
         .asTable("expected_store");
   }
@@ -353,7 +352,7 @@ final class EnqueueSql {
             .select(
                 select(RequestTable.SCOPE_KEY.field(), RequestTable.SCOPE_ID.field())
                     .from(expectedStore())
-                    .crossJoin(RequestTable.of(RequestTable.SCOPES))
+                    .crossJoin(RequestTable.SCOPES.table())
                     .orderBy(RequestTable.SCOPE_KEY.field()))
             .onConflictDoNothing());
   }
@@ -395,7 +394,7 @@ final class EnqueueSql {
                         ofMicros(RequestTable.ATTEMPT_TIMEOUT.field()),
                         coalesce(RequestTable.NOTIFY_ON_COMPLETION.field(), inline(false)))
                     .from(expectedStore())
-                    .crossJoin(RequestTable.of(RequestTable.CONTRACTS))
+                    .crossJoin(RequestTable.CONTRACTS.table())
                     .orderBy(RequestTable.CONTRACT_KEY.field()))
             .onConflictDoNothing());
   }
@@ -409,7 +408,7 @@ final class EnqueueSql {
                 IS_DUPLICATE,
                 STATE,
                 DEADLINE_PASSED)
-            .from(RequestTable.of(RequestTable.IDENTITIES))
+            .from(RequestTable.IDENTITIES.table())
             .leftJoin(lateral(EXISTING))
             .on(noCondition()));
   }

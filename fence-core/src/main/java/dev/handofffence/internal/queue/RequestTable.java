@@ -7,6 +7,7 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -17,7 +18,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jooq.DataType;
-import org.jooq.Table;
 import org.jooq.TableField;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
@@ -85,53 +85,56 @@ final class RequestTable {
   static final ArrayColumn<NewWork, String> ATTEMPT_OFFSETS =
       column("attempt_offsets", SQLDataType.CLOB, work -> offsets(work.contract()));
 
-  static final List<ArrayColumn<NewWork, ?>> JOBS =
-      List.of(
-          WORK_ID,
-          SCOPE_KEY,
-          CONTRACT_KEY,
-          FINGERPRINT,
-          CONTRACT_NAME,
-          IDEMPOTENCY_KEY,
-          PAYLOAD,
-          RANK,
-          DELAY,
-          DEADLINE,
-          MAX_AGE,
-          NOTIFY_ON_COMPLETION,
-          HEADERS);
+  static final ArrayTable<NewWork> JOBS =
+      new ArrayTable<>(
+          List.of(
+              WORK_ID,
+              SCOPE_KEY,
+              CONTRACT_KEY,
+              FINGERPRINT,
+              CONTRACT_NAME,
+              IDEMPOTENCY_KEY,
+              PAYLOAD,
+              RANK,
+              DELAY,
+              DEADLINE,
+              MAX_AGE,
+              NOTIFY_ON_COMPLETION,
+              HEADERS));
 
   /** The columns needed to diagnose a request without resending its payload. */
-  static final List<ArrayColumn<NewWork, ?>> IDENTITIES =
-      List.of(WORK_ID, SCOPE_KEY, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE);
+  static final ArrayTable<NewWork> IDENTITIES =
+      new ArrayTable<>(
+          List.of(WORK_ID, SCOPE_KEY, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE));
 
-  static final List<ArrayColumn<NewWork, ?>> SCOPES = List.of(SCOPE_KEY, SCOPE_ID);
+  static final ArrayTable<NewWork> SCOPES = new ArrayTable<>(List.of(SCOPE_KEY, SCOPE_ID));
 
-  static final List<ArrayColumn<NewWork, ?>> CONTRACTS =
-      List.of(
-          CONTRACT_KEY,
-          CONTRACT_NAME,
-          CONTRACT_VERSION,
-          PAYLOAD_FORMAT,
-          RESULT_FORMAT,
-          PROVIDER_SAFETY,
-          MAX_ATTEMPTS,
-          RETRY_INITIAL,
-          RETRY_MAXIMUM,
-          MAX_AGE,
-          ATTEMPT_OFFSETS,
-          LEASE_DURATION,
-          ATTEMPT_TIMEOUT,
-          NOTIFY_ON_COMPLETION);
+  static final ArrayTable<NewWork> CONTRACTS =
+      new ArrayTable<>(
+          List.of(
+              CONTRACT_KEY,
+              CONTRACT_NAME,
+              CONTRACT_VERSION,
+              PAYLOAD_FORMAT,
+              RESULT_FORMAT,
+              PROVIDER_SAFETY,
+              MAX_ATTEMPTS,
+              RETRY_INITIAL,
+              RETRY_MAXIMUM,
+              MAX_AGE,
+              ATTEMPT_OFFSETS,
+              LEASE_DURATION,
+              ATTEMPT_TIMEOUT,
+              NOTIFY_ON_COMPLETION));
 
-  static final List<ArrayColumn<NewWork, ?>> ALL =
-      Stream.of(JOBS, SCOPES, CONTRACTS).flatMap(List::stream).distinct().toList();
+  static final ArrayTable<NewWork> ALL =
+      new ArrayTable<>(
+          Stream.of(JOBS, SCOPES, CONTRACTS)
+              .flatMap(table -> table.columns().stream())
+              .distinct()
+              .toList());
 
   private RequestTable() {}
-
-  static Table<?> of(List<ArrayColumn<NewWork, ?>> columns) {
-    return ArrayColumn.rows(ALIAS, columns);
-  }
 
   private static <T> ArrayColumn<NewWork, T> column(
       TableField<?, T> field, Function<NewWork, ? extends @Nullable T> value) {

@@ -61,4 +61,8 @@ public final class ArrayTable<S> {
     return Stream.<Field<?>>concat(columns.stream().map(ArrayColumn::field), Stream.of(ordinality))
         .toList();
   }
+
+  public List<ArrayColumn<S, ?>> columns() {
+    return columns;
+  }
 }

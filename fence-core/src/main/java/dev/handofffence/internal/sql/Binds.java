@@ -30,30 +30,23 @@ public final class Binds {
 
   /** Binds a value. A nullable value is sent as an array with one element. */
   public <T> Binds set(Param<T> parameter, T value) {
-    return set(nameOf(parameter), value);
+    return put(nameOf(parameter), value);
   }
 
   public Binds set(Param<Long[]> parameter, long[] values) {
-    return set(nameOf(parameter), values);
+    return put(nameOf(parameter), values);
   }
 
   public Binds set(Param<Integer[]> parameter, int[] values) {
-    return set(nameOf(parameter), values);
+    return put(nameOf(parameter), values);
   }
 
-  public Binds set(String name, @Nullable Object value) {
+  private Binds put(String name, @Nullable Object value) {
     int index = indexOf(name);
     if (index == -1) {
       index = add(name);
     }
     values[index] = value;
-    return this;
-  }
-
-  public Binds setAll(Binds others) {
-    for (int i = 0; i < others.size; i++) {
-      set(others.names[i], others.values[i]);
-    }
     return this;
   }
 
@@ -89,7 +82,7 @@ public final class Binds {
     return value;
   }
 
-  public void bind(PreparedStatement statement, int index, String name) throws SQLException {
+  void bind(PreparedStatement statement, int index, String name) throws SQLException {
     Object value = get(name);
     if (value instanceof String text) {
       statement.setObject(index, typed(text));

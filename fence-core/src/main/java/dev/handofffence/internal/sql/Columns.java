@@ -13,14 +13,6 @@ public final class Columns {
 
   private Columns() {}
 
-  public static Table<?> cte(String step) {
-    return DSL.table(name(step));
-  }
-
-  public static <T> Field<T> column(String step, Field<T> column) {
-    return DSL.field(name(step, column.getName()), column.getDataType());
-  }
-
   /**
    * Joins on the scope key in a form that forces an index lookup. With {@code =}, a plan cached
    * while the table was empty may scan the whole table for each row.

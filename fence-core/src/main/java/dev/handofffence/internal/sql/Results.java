@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The results of one round trip, looked up by the statement that produced them. */
-public final class Results extends java.util.AbstractList<Rows> {
+public final class Results {
 
   private final List<Rows> results;
 
@@ -35,15 +35,5 @@ public final class Results extends java.util.AbstractList<Rows> {
       }
     }
     return found;
-  }
-
-  @Override
-  public Rows get(int index) {
-    return results.get(index);
-  }
-
-  @Override
-  public int size() {
-    return results.size();
   }
 }

@@ -31,7 +31,7 @@ public final class RoundTrip {
    * Longer round trips are not prepared on the server, which would otherwise cache plans for every
    * combination of length and connection.
    */
-  public static final int MOST_SCRIPTS_PREPARED = 9;
+  public static final int MAX_PREPARED_SCRIPTS = 9;
 
   /** Leaves the driver's {@code prepareThreshold} unchanged. */
   private static final int DEFAULT_THRESHOLD = -1;
@@ -64,7 +64,7 @@ public final class RoundTrip {
 
   /** Sends through the session's jOOQ configuration, if it has one. */
   public Results send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
-    return send(session, guard, parts.size() > MOST_SCRIPTS_PREPARED ? NEVER : DEFAULT_THRESHOLD);
+    return send(session, guard, parts.size() > MAX_PREPARED_SCRIPTS ? NEVER : DEFAULT_THRESHOLD);
   }
 
   /**

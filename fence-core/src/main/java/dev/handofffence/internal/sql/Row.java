@@ -1,6 +1,5 @@
 package dev.handofffence.internal.sql;
 
-import java.util.Objects;
 import org.jooq.Field;
 import org.jooq.TableField;
 import org.jooq.TableRecord;
@@ -13,7 +12,7 @@ public final class Row {
   private final @Nullable Object[] values;
   private final int offset;
 
-  public Row(RowDecoder columns, @Nullable Object[] values, int offset) {
+  Row(RowDecoder columns, @Nullable Object[] values, int offset) {
     this.columns = columns;
     this.values = values;
     this.offset = offset;
@@ -27,16 +26,6 @@ public final class Row {
   @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was made by the field's type
   public <T> T get(Field<T> field) {
     return (T) values[offset + columns.indexOf(field)];
-  }
-
-  /**
-   * Returns the value of a column by its place.
-   *
-   * @param index from 0
-   */
-  @SuppressWarnings("NullAway") // as above
-  public <T> T get(int index, Class<T> type) {
-    return type.cast(values[offset + Objects.checkIndex(index, columns.width())]);
   }
 
   /** Copies the selected columns of a table into its generated record, and returns the record. */

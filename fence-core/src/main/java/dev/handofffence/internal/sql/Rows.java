@@ -15,7 +15,7 @@ public final class Rows extends AbstractList<Row> {
   private final @Nullable Object[] values;
   private final int size;
 
-  public Rows(RowDecoder columns, @Nullable Object[] values, int size) {
+  Rows(RowDecoder columns, @Nullable Object[] values, int size) {
     this.columns = columns;
     this.values = values;
     this.size = size;

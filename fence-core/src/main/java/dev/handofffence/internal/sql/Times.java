@@ -58,9 +58,4 @@ public final class Times {
   public static Field<Duration> ofMicros(Field<Long> micros) {
     return DSL.field("({0} * interval '1 microsecond')", INTERVAL, micros);
   }
-
-  /** Subtracts an interval. */
-  public static Field<Instant> minus(Field<Instant> time, Field<Duration> interval) {
-    return DSL.field("({0} - {1})", SQLDataType.INSTANT, time, interval);
-  }
 }

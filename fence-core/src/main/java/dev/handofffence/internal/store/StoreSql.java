@@ -56,7 +56,7 @@ public final class StoreSql {
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
 
   /** The SQL equivalent of passing {@link StoreCheck}. */
-  public static final Condition IS_OURS =
+  public static final Condition IS_USABLE =
       STORE
           .STORE_ID
           .eq(STORE_ID)
@@ -85,10 +85,10 @@ public final class StoreSql {
    * comparison with it selects no rows.
    */
   public static Field<Integer> epochNo() {
-    return field(select(STORE.EPOCH_NO).from(STORE).where(IS_OURS));
+    return field(select(STORE.EPOCH_NO).from(STORE).where(IS_USABLE));
   }
 
-  /** Binds the parameters of {@link #IS_OURS} and {@link #epochNo}. */
+  /** Binds the parameters of {@link #IS_USABLE} and {@link #epochNo}. */
   public static Binds bind(Binds binds, StoreIdentity store) {
     return binds.set(STORE_ID, store.storeId()).set(EPOCH, store.epoch());
   }

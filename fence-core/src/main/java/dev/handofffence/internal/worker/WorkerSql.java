@@ -125,7 +125,7 @@ final class WorkerSql {
                         EPOCH,
                         when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NEVER))
                     .from(STORE)
-                    .where(StoreSql.IS_OURS))
+                    .where(StoreSql.IS_USABLE))
             .onConflict(WORKER.WORKER_ID)
             .doUpdate()
             .set(WORKER.HEARTBEAT_AT, NOW)

@@ -36,7 +36,10 @@ class RoundTripTest {
       // Repeated, because the driver behaves differently once the statements are prepared.
       for (int run = 0; run < 10; run++) {
         List<String> transactions =
-            roundTrip(RoundTrip.MAX_STATEMENTS).send(connection, null).stream()
+            roundTrip(RoundTrip.MAX_STATEMENTS)
+                .send(connection, null)
+                .all(WHICH_TRANSACTION)
+                .stream()
                 .map(rows -> rows.get(0).get(TRANSACTION))
                 .toList();
 

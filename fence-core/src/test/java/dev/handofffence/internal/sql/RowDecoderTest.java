@@ -177,7 +177,7 @@ class RowDecoderTest {
     assertThat(rows).hasSize(100);
     assertThat(rows.map(row -> row.get(number) + " " + row.get(text)))
         .isEqualTo(IntStream.rangeClosed(1, 100).mapToObj(i -> i + " row " + i).toList());
-    assertThat(rows.get(99).get(0, Integer.class)).isEqualTo(100);
+    assertThat(rows.get(99).get(number)).isEqualTo(100);
     assertThatThrownBy(() -> rows.get(100)).isInstanceOf(IndexOutOfBoundsException.class);
   }
 
@@ -197,8 +197,6 @@ class RowDecoderTest {
     assertThatThrownBy(() -> rows.get(0).get(DISPATCH.REVISION))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("\"revision\" among [state, attempt]");
-    assertThatThrownBy(() -> rows.get(0).get(2, Integer.class))
-        .isInstanceOf(IndexOutOfBoundsException.class);
   }
 
   @Test

@@ -21,7 +21,7 @@ final class HandWrittenFence implements AutoCloseable {
       "current_setting('transaction_isolation') = 'read committed'"
           + " AND current_setting('transaction_read_only') = 'off'";
 
-  private static final String IS_OURS =
+  private static final String IS_USABLE =
       "store_id = :store AND active_epoch = :epoch AND schema_version >= 1 AND min_writer_version <= 1"
           + " AND min_reader_version <= min_writer_version AND min_writer_version <= schema_version";
 
@@ -46,7 +46,7 @@ final class HandWrittenFence implements AutoCloseable {
         CASE WHEN %1$s THEN set_config('durable.handoff', epoch_no::text, true) END
       FROM durable.store WHERE %2$s
       """
-          .formatted(IS_OURS, USABLE);
+          .formatted(IS_USABLE, USABLE);
 
   /** One row when every fact holds, else none. */
   private static final String ROWS =
