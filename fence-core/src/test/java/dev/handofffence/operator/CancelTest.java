@@ -14,14 +14,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.dispatch.Exit;
-import dev.handofffence.internal.dispatch.NextState;
-import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.operator.OperatorFixture.At;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -41,47 +34,50 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Cancelling at every state, by an operator and by the application. */
+/** Cancellation in every state, by an operator and by the application. */
 class CancelTest {
 
-  private static OperatorFixture scene;
+  private static final WorkContract<String, String> KEYED =
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+
+  private static OperatorFixture fixture;
 
   private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorFixture();
+    fixture = new OperatorFixture();
   }
 
   @AfterAll
   static void close() {
-    scene.close();
+    fixture.close();
   }
 
   @ParameterizedTest
   @CsvSource({
     "READY, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
-    "READY_IN_DOUBT, PROVIDER_KEYED, suspended/ambiguous_outcome, cancel:ambiguous_outcome",
+    "READY_AMBIGUOUS, PROVIDER_KEYED, suspended/ambiguous_outcome, cancel:ambiguous_outcome",
     "LEASED, MANUAL_RESOLUTION, leased, cancel:leased",
-    "LEASED_IN_DOUBT, IDEMPOTENT, leased, cancel:leased",
+    "LEASED_AMBIGUOUS, IDEMPOTENT, leased, cancel:leased",
     "SUSPENDED_AMBIGUOUS, RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, cancel:reconciliation_required",
     "SUSPENDED_AMBIGUOUS, MANUAL_RESOLUTION, suspended/manual_resolution, cancel:manual_resolution",
     "SUSPENDED_FOR_CONTRACT, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
   })
-  void cancel_endsWhatCannotHaveHadAnEffectAndRequestsTheRest(
+  void cancel_isImmediateUnlessAnEffectIsPossible(
       At at, ProviderSafety safety, String state, String history) {
-    UUID work = scene.workAt(at, scope, safety);
+    UUID work = fixture.workAt(at, scope, safety);
     boolean isCanceled = state.equals("canceled");
-    long revision = scene.revision(scope, work);
+    long revision = fixture.revision(scope, work);
 
-    assertDone(scene.cancel(scope, work));
+    assertDone(fixture.cancel(scope, work));
 
-    assertThat(scene.revision(scope, work)).isEqualTo(revision + 1);
-    assertThat(scene.store.state(work)).isEqualTo(state);
-    assertThat(scene.store.isDispatched(work)).isEqualTo(!isCanceled);
-    assertThat(scene.store.isCancelRequested(work)).isEqualTo(!isCanceled);
-    assertThat(scene.store.history(work)).endsWith(history);
-    assertThat(scene.find(scope, work).orElseThrow().history())
+    assertThat(fixture.revision(scope, work)).isEqualTo(revision + 1);
+    assertThat(fixture.store.state(work)).isEqualTo(state);
+    assertThat(fixture.store.isDispatched(work)).isEqualTo(!isCanceled);
+    assertThat(fixture.store.isCancelRequested(work)).isEqualTo(!isCanceled);
+    assertThat(fixture.store.history(work)).endsWith(history);
+    assertThat(fixture.find(scope, work).orElseThrow().history())
         .filteredOn(entry -> entry.event().equals("cancel"))
         .hasSize(1)
         .allSatisfy(entry -> assertThat(entry.actor()).contains("olga"))
@@ -90,136 +86,99 @@ class CancelTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void cancel_leavesWhatHasEnded(At at) {
-    UUID work = scene.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
-    String before = scene.store.everythingOf(work);
+  void cancel_refusesFinishedJobs(At at) {
+    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    String before = fixture.store.everythingOf(work);
 
-    assertRefused(scene.cancel(scope, work), Problem.WORK_TERMINAL);
+    assertRefused(fixture.cancel(scope, work), Problem.WORK_TERMINAL);
 
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   @Test
-  void leasedWork_endsAsCanceledWhenNothingWasSent() {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    Claim claim = scene.lease(scope, work);
-    assertDone(scene.cancel(scope, work));
+  void unknownJobOrScope_changesNothing() {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    assertThat(scene.end(claim, Exit.RETRY)).isEqualTo(NextState.CANCELED);
-
-    assertThat(scene.store.state(work)).isEqualTo("canceled");
+    assertThat(fixture.cancel(Store.newScope(), work)).hasToString("0 changed");
+    assertThat(fixture.cancel(scope, UUID.randomUUID())).hasToString("0 changed");
+    assertThat(fixture.store.queue().scope(Store.newScope()).cancel(KEYED, work.toString()))
+        .isEmpty();
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
   }
 
   @Test
-  void unknownWorkAndScope_areTold() {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-
-    assertThat(scene.cancel(Store.newScope(), work)).hasToString("0 changed");
-    assertThat(scene.cancel(scope, UUID.randomUUID())).hasToString("0 changed");
-    assertThat(cancellation().cancel(Store.newScope(), work)).hasToString("0 changed");
-    assertThat(scene.store.state(work)).isEqualTo("ready");
-  }
-
-  @Test
-  void runningExecutor_seesItsTokenFireAndNothingIsRetried() throws Exception {
+  void cancel_signalsTheRunningExecutorAndPreventsRetries() throws Exception {
     WorkContract<String, String> definition =
-        WorkContract.of(
-                "notes.slow",
-                PayloadCodecs.text(),
-                PayloadCodecs.text(),
-                ProviderSafety.PROVIDER_KEYED)
+        WorkContract.of("notes.slow", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .retryPolicy(Store.MUCH_LATER)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(10));
     CountDownLatch running = new CountDownLatch(1);
-    CountDownLatch fired = new CountDownLatch(1);
+    CountDownLatch canceled = new CountDownLatch(1);
     Worker.Builder worker =
-        scene.store.worker(
+        fixture.store.worker(
             definition,
             work -> {
-              var unused = work.cancellation().onCancel(fired::countDown);
+              var unused = work.cancellation().onCancel(canceled::countDown);
               running.countDown();
-              fired.await(300, TimeUnit.SECONDS);
+              canceled.await(300, TimeUnit.SECONDS);
               return WorkExit.retryBeforeEffect("canceled");
             });
-    UUID work = scene.store.write(scope, definition);
-    CompletableFuture<?> pass = Background.run(() -> worker.runOnce(1, Duration.ofMinutes(5)));
+    UUID work = fixture.store.write(scope, definition);
+    CompletableFuture<?> run = Background.run(() -> worker.runOnce(1, Duration.ofMinutes(5)));
     running.await();
 
-    assertDone(cancellation().cancel(scope, work));
+    assertThat(fixture.store.queue().scope(scope).cancel(definition, work.toString())).isPresent();
 
-    pass.get(300, TimeUnit.SECONDS);
-    assertThat(fired.getCount()).isZero();
-    assertThat(scene.store.state(work)).isEqualTo("canceled");
-    assertThat(scene.store.permits(work)).isEqualTo("no_effect");
+    run.get(300, TimeUnit.SECONDS);
+    assertThat(canceled.getCount()).isZero();
+    assertThat(fixture.store.state(work)).isEqualTo("canceled");
+    assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
   }
 
   @Test
-  void cancel_waitsForAnOpenHandoff() throws Exception {
-    PermittedWork permitted = PermittedWork.create(scene.store.database);
-    try (CallerSession application = CallerSession.open(scene.store.database)) {
-      permitted.run(
-          fence ->
-              fence.execute(
-                  application.connection(),
-                  (Connection transaction, dev.handofffence.CancellationToken token) -> true,
-                  dev.handofffence.CancellationToken.none()));
-      CompletableFuture<CommandResult> cancel =
-          Background.supply(() -> scene.cancel(permitted.scopeId(), permitted.id()));
-
-      Waits.untilBlockedBy(scene.store.database, application.backend());
-      assertThat(cancel).isNotDone();
-      application.commit();
-
-      assertDone(cancel.get(300, TimeUnit.SECONDS));
-      assertThat(scene.store.state(permitted.id())).isEqualTo("leased");
-      assertThat(scene.store.isCancelRequested(permitted.id())).isTrue();
-    }
-  }
-
-  @Test
-  void callersTransaction_decidesAboutTheCancellation() throws SQLException {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession application = CallerSession.open(scene.store.database)) {
+  void cancel_joinsTheJdbcTransaction() throws SQLException {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("SELECT set_config('durable.scopes', '{7}', true)");
-      assertDone(cancellation().cancel(application.connection(), scope, work));
+      assertThat(cancelIn(application.connection(), work)).isEqualTo(WorkState.CANCELED);
 
       assertThat(application.scopes()).isEqualTo("{7}");
-      assertThat(scene.store.state(work)).isEqualTo("ready");
+      assertThat(fixture.store.state(work)).isEqualTo("ready");
       application.connection().rollback();
-      assertThat(scene.store.state(work)).isEqualTo("ready");
+      assertThat(fixture.store.state(work)).isEqualTo("ready");
 
-      assertDone(cancellation().cancel(application.connection(), scope, work));
+      assertThat(cancelIn(application.connection(), work)).isEqualTo(WorkState.CANCELED);
       application.commit();
-      assertThat(scene.store.state(work)).isEqualTo("canceled");
+      assertThat(fixture.store.state(work)).isEqualTo("canceled");
     }
   }
 
   @Test
-  void callersJooqTransaction_decidesAboutTheCancellation() throws SQLException {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession application = CallerSession.open(scene.store.database)) {
+  void cancel_joinsTheJooqTransaction() throws SQLException {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
       DSLContext transaction = DSL.using(application.connection(), SQLDialect.POSTGRES);
 
-      WorkQueue queue = scene.store.queue().scope(scope).in(transaction.configuration());
+      WorkQueue queue = fixture.store.queue().scope(scope).in(transaction.configuration());
       var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
 
       assertThat(queue.cancel(contract, work.toString()).orElseThrow().state())
           .isEqualTo(WorkState.CANCELED);
 
-      assertThat(scene.store.state(work)).isEqualTo("ready");
+      assertThat(fixture.store.state(work)).isEqualTo("ready");
       application.commit();
-      assertThat(scene.store.state(work)).isEqualTo("canceled");
+      assertThat(fixture.store.state(work)).isEqualTo("canceled");
     }
   }
 
   @Test
   void readOnlyTransaction_isRefusedAndUsable() throws SQLException {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession application = CallerSession.open(scene.store.database)) {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("SET TRANSACTION READ ONLY");
 
-      assertThatThrownBy(() -> cancellation().cancel(application.connection(), scope, work))
+      assertThatThrownBy(() -> cancelIn(application.connection(), work))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101")
           .hasMessageContaining("read-only");
@@ -228,34 +187,15 @@ class CancelTest {
   }
 
   @Test
-  void refusal_leavesTheCallersTransactionUsableAndUnlocked() throws SQLException {
-    UUID work = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession application = CallerSession.open(scene.store.database)) {
-      application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
-
-      assertRefused(
-          cancellation().cancel(application.connection(), scope, work), Problem.WORK_TERMINAL);
-
-      assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
-      assertThat(application.scopes()).isEmpty();
-      assertThat(
-              scene.store.database.queryValue(
-                  "SELECT work_id FROM durable.work WHERE work_id = '%s' FOR UPDATE NOWAIT"
-                      .formatted(work)))
-          .isEqualTo(work.toString());
-    }
-  }
-
-  @Test
   void workThatStaysLocked_isRefusedAndTheTransactionUsable() throws SQLException {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (CallerSession holder = CallerSession.open(scene.store.database);
-        CallerSession application = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorFixture.show(scope));
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    try (CallerSession holder = CallerSession.open(fixture.store.database);
+        CallerSession application = CallerSession.open(fixture.store.database)) {
+      holder.execute(fixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       application.execute("SET LOCAL lock_timeout = '100ms'");
 
-      assertThatThrownBy(() -> cancellation().cancel(application.connection(), scope, work))
+      assertThatThrownBy(() -> cancelIn(application.connection(), work))
           .isInstanceOfSatisfying(
               FenceException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.COMMAND_IN_PROGRESS));
@@ -267,14 +207,14 @@ class CancelTest {
 
   @Test
   void unusableTransaction_isRefused() throws SQLException {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    try (Connection autocommit = scene.store.database.runtime().getConnection()) {
-      assertThatThrownBy(() -> cancellation().cancel(autocommit, scope, work))
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    try (Connection autocommit = fixture.store.database.runtime().getConnection()) {
+      assertThatThrownBy(() -> cancelIn(autocommit, work))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101");
       autocommit.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
       autocommit.setAutoCommit(false);
-      assertThatThrownBy(() -> cancellation().cancel(autocommit, scope, work))
+      assertThatThrownBy(() -> cancelIn(autocommit, work))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101")
           .hasMessageContaining("repeatable read");
@@ -282,7 +222,14 @@ class CancelTest {
     }
   }
 
-  private static Cancellation cancellation() {
-    return scene.store.cancellation();
+  private WorkState cancelIn(Connection transaction, UUID work) {
+    return fixture
+        .store
+        .queue()
+        .scope(scope)
+        .in(transaction)
+        .cancel(KEYED, work.toString())
+        .orElseThrow()
+        .state();
   }
 }

@@ -6,7 +6,6 @@ import static dev.handofffence.fixture.OneDecision.assertDone;
 import static dev.handofffence.fixture.OneDecision.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;
@@ -17,9 +16,6 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.operator.AmbiguousWork;
-import dev.handofffence.internal.operator.Cancellation;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -34,29 +30,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Decisions are what their id says: repeated, conflicting, stale, or raced. */
+/** Repeated, conflicting, stale and concurrent commands. */
 class CommandIdentityTest {
 
-  private static OperatorFixture scene;
+  private static OperatorFixture fixture;
 
   private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorFixture();
+    fixture = new OperatorFixture();
   }
 
   @AfterAll
   static void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void commandOnAnotherIsolationLevel_isRefused() throws SQLException {
-    UUID work = scene.workAt(At.READY, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.workAt(At.READY, scope, ProviderSafety.IDEMPOTENT);
 
     try (HikariDataSource repeatable = new HikariDataSource()) {
-      repeatable.setDataSource(scene.store.database.operator());
+      repeatable.setDataSource(fixture.store.database.operator());
       repeatable.setTransactionIsolation("TRANSACTION_REPEATABLE_READ");
       WorkOperator operator = WorkOperator.of(repeatable);
 
@@ -65,36 +61,20 @@ class CommandIdentityTest {
               FenceException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.TRANSACTION_REQUIRED));
     }
-    assertThat(scene.store.state(work)).isEqualTo("ready");
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
   }
 
   @Test
-  void repeatedCommand_isAnsweredWithTheFirstOutcome() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    AuditInfo decision = TICKET.commandId("INC-1");
-    assertDone(scene.operator().resolve(about(scope, work), Evidence.notApplied(), decision));
-    String before = scene.store.everythingOf(work);
+  void repeatedCommand_returnsTheFirstResult() {
+    UUID work =
+        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    AuditInfo audit = TICKET.commandId("INC-1");
+    assertDone(fixture.operator().resolve(about(scope, work), Evidence.notApplied(), audit));
+    String before = fixture.store.everythingOf(work);
 
-    assertDone(scene.operator().resolve(about(scope, work), Evidence.notApplied(), decision));
+    assertDone(fixture.operator().resolve(about(scope, work), Evidence.notApplied(), audit));
 
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
-  }
-
-  /** As when two workers ask the provider at a time. */
-  @Test
-  void repeatedAnswerOfAReconciler_isNotRefused() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    var contract =
-        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
-    AmbiguousWork asked = scene.ask(scope, work);
-    assertDone(scene.reconcile(asked, contract, Evidence.notApplied()));
-    String before = scene.store.everythingOf(work);
-
-    assertThat(scene.reconcile(asked, contract, Evidence.notApplied()).refused()).isEmpty();
-    assertRefused(
-        scene.reconcile(asked, contract, Evidence.applied("sent")), Problem.IDEMPOTENCY_CONFLICT);
-
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   static Stream<AuditInfo> otherContents() {
@@ -105,83 +85,84 @@ class CommandIdentityTest {
   @ParameterizedTest
   @MethodSource("otherContents")
   void sameIdWithOtherContent_isAConflict(AuditInfo other) {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(scene.operator().cancel(about(scope, work), TICKET.commandId("INC-2")));
-    String before = scene.store.everythingOf(work);
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    assertDone(fixture.operator().cancel(about(scope, work), TICKET.commandId("INC-2")));
+    String before = fixture.store.everythingOf(work);
 
     assertRefused(
-        scene.operator().cancel(about(scope, work), other.commandId("INC-2")),
+        fixture.operator().cancel(about(scope, work), other.commandId("INC-2")),
         Problem.IDEMPOTENCY_CONFLICT);
 
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   @Test
   void sameIdForAnotherKindOrEvidence_isAConflict() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID work =
+        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     WorkFilter only = about(scope, work);
-    AuditInfo decision = TICKET.commandId("INC-3");
-    WorkOperator operator = scene.operator();
-    assertDone(operator.resolve(only, Evidence.notApplied(), decision));
+    AuditInfo audit = TICKET.commandId("INC-3");
+    WorkOperator operator = fixture.operator();
+    assertDone(operator.resolve(only, Evidence.notApplied(), audit));
 
     assertThat(
             List.of(
-                operator.resolve(only, Evidence.applied(null), decision),
-                operator.resolve(only, Evidence.applied("sent"), decision),
-                operator.releaseAfterRestore(only, decision),
-                operator.retry(only, decision),
-                operator.cancel(only, decision)))
-        .allSatisfy(answer -> assertRefused(answer, Problem.IDEMPOTENCY_CONFLICT));
+                operator.resolve(only, Evidence.applied(null), audit),
+                operator.resolve(only, Evidence.applied("sent"), audit),
+                operator.releaseAfterRestore(only, audit),
+                operator.retry(only, audit),
+                operator.cancel(only, audit)))
+        .allSatisfy(outcome -> assertRefused(outcome, Problem.IDEMPOTENCY_CONFLICT));
   }
 
   @Test
   void sameIdInAnotherScope_isAnotherCommand() {
-    AuditInfo decision = TICKET.commandId("INC-4");
+    AuditInfo audit = TICKET.commandId("INC-4");
 
     for (String each : List.of(scope, Store.newScope())) {
-      UUID work = scene.ready(each, ProviderSafety.PROVIDER_KEYED);
-      assertDone(scene.operator().cancel(about(each, work), decision));
-      assertThat(scene.store.state(work)).isEqualTo("canceled");
+      UUID work = fixture.ready(each, ProviderSafety.PROVIDER_KEYED);
+      assertDone(fixture.operator().cancel(about(each, work), audit));
+      assertThat(fixture.store.state(work)).isEqualTo("canceled");
     }
   }
 
   @Test
   void staleRevision_isRefused() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    WorkFilter stale = about(scope, work).withRevision(scene.revision(scope, work));
-    assertDone(scene.resolve(scope, work, Evidence.notApplied()));
-    String before = scene.store.everythingOf(work);
+    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkFilter stale = about(scope, work).withRevision(fixture.revision(scope, work));
+    assertDone(fixture.resolve(scope, work, Evidence.notApplied()));
+    String before = fixture.store.everythingOf(work);
 
-    assertRefused(scene.operator().retry(stale, TICKET), Problem.REVISION_CONFLICT);
+    assertRefused(fixture.operator().retry(stale, TICKET), Problem.REVISION_CONFLICT);
 
-    assertThat(scene.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   @Test
   void refusedCommand_mayBeRepeatedWithItsId() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    AuditInfo decision = TICKET.commandId("INC-5");
+    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    AuditInfo audit = TICKET.commandId("INC-5");
     assertRefused(
-        scene.operator().resolve(about(scope, work), Evidence.applied(null), decision),
+        fixture.operator().resolve(about(scope, work), Evidence.applied(null), audit),
         Problem.EVIDENCE_REQUIRED);
 
-    assertDone(scene.operator().resolve(about(scope, work), Evidence.applied("x"), decision));
+    assertDone(fixture.operator().resolve(about(scope, work), Evidence.applied("x"), audit));
 
-    assertThat(scene.store.state(work)).isEqualTo("succeeded");
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
-  void concurrentRepetition_waitsAndIsAnsweredAsOne() throws Exception {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    AuditInfo decision = TICKET.commandId("INC-6");
+  void concurrentRepeats_applyOnce() throws Exception {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    AuditInfo audit = TICKET.commandId("INC-6");
     List<CompletableFuture<CommandResult>> racers = new ArrayList<>();
-    try (CallerSession holder = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorFixture.show(scope));
+    try (CallerSession holder = CallerSession.open(fixture.store.database)) {
+      holder.execute(fixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       for (int i = 0; i < 4; i++) {
-        racers.add(Background.supply(() -> scene.operator().cancel(about(scope, work), decision)));
+        racers.add(Background.supply(() -> fixture.operator().cancel(about(scope, work), audit)));
       }
-      Waits.untilWaiting(scene.store.database, 2);
+      Waits.untilWaiting(fixture.store.database, 2);
       holder.commit();
     }
 
@@ -189,44 +170,26 @@ class CommandIdentityTest {
       assertDone(racer.get(300, TimeUnit.SECONDS));
     }
 
-    assertThat(scene.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");
+    assertThat(fixture.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");
   }
 
   @Test
-  void sameIdForTwoWorksAtOnce_isOneDecisionAboutBoth() throws Exception {
-    UUID one = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    UUID two = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    AuditInfo decision = TICKET.commandId("INC-7");
-    try (CallerSession holder = CallerSession.open(scene.store.database)) {
-      holder.execute(OperatorFixture.show(scope));
+  void sameIdForTwoJobs_countsBoth() throws Exception {
+    UUID one = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID two = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    AuditInfo audit = TICKET.commandId("INC-7");
+    try (CallerSession holder = CallerSession.open(fixture.store.database)) {
+      holder.execute(fixture.show(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + one + "' FOR NO KEY UPDATE");
       CompletableFuture<CommandResult> first =
-          Background.supply(() -> scene.operator().cancel(about(scope, one), decision));
-      Waits.untilBlockedBy(scene.store.database, holder.backend());
+          Background.supply(() -> fixture.operator().cancel(about(scope, one), audit));
+      Waits.untilBlockedBy(fixture.store.database, holder.backend());
 
-      assertDone(scene.operator().cancel(about(scope, two), decision));
+      assertDone(fixture.operator().cancel(about(scope, two), audit));
       holder.commit();
 
       assertThat(first.get(300, TimeUnit.SECONDS)).hasToString("2 changed");
     }
-    assertThat(List.of(one, two)).extracting(scene.store::state).containsOnly("canceled");
-  }
-
-  @Test
-  void otherStoreOrEpoch_isRefused() {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    StoreIdentity store = scene.store.identity();
-
-    assertThat(refusalOf(StoreIdentity.of(UUID.randomUUID(), store.epoch()), work))
-        .isEqualTo(Problem.STORE_MISMATCH);
-    assertThat(refusalOf(StoreIdentity.of(store.storeId(), UUID.randomUUID()), work))
-        .isEqualTo(Problem.EPOCH_MISMATCH);
-    assertThat(scene.store.state(work)).isEqualTo("ready");
-  }
-
-  private Problem refusalOf(StoreIdentity identity, UUID work) {
-    Cancellation application = new Cancellation(identity, scene.store.database.runtime());
-    return catchThrowableOfType(FenceException.class, () -> application.cancel(scope, work))
-        .problem();
+    assertThat(List.of(one, two)).extracting(fixture.store::state).containsOnly("canceled");
   }
 }

@@ -23,39 +23,39 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What operators see: Work of one tenant or of all, with permits and history. */
+/** Listing jobs, scopes, permits and history. */
 class OperatorQueriesTest {
 
-  private final OperatorFixture scene = new OperatorFixture();
+  private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
-  void works_areListedInPagesWithoutGapsOrRepetitions() {
-    List<UUID> accepted = new ArrayList<>();
+  void list_hasNoGapsOrDuplicates() {
+    List<UUID> enqueued = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
-      accepted.add(0, scene.ready(scope, ProviderSafety.PROVIDER_KEYED));
-      scene.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
+      enqueued.add(0, fixture.ready(scope, ProviderSafety.PROVIDER_KEYED));
+      fixture.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     }
-    scene.ready(Store.newScope(), ProviderSafety.PROVIDER_KEYED);
+    fixture.ready(Store.newScope(), ProviderSafety.PROVIDER_KEYED);
     WorkFilter ready = ofScope().withState(WorkState.READY);
 
-    assertThat(ids(ready)).containsExactlyElementsOf(accepted);
-    assertThat(ids(ready, 3)).containsExactlyElementsOf(accepted.subList(0, 3));
-    assertThat(ids(ofScope())).hasSize(14).doesNotHaveDuplicates().containsAll(accepted);
+    assertThat(ids(ready)).containsExactlyElementsOf(enqueued);
+    assertThat(ids(ready, 3)).containsExactlyElementsOf(enqueued.subList(0, 3));
+    assertThat(ids(ofScope())).hasSize(14).doesNotHaveDuplicates().containsAll(enqueued);
   }
 
   @Test
-  void works_areFilteredByStateReasonAndContract() {
-    UUID ready = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    UUID leased = scene.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    UUID contract = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    UUID done = scene.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
+  void list_filtersByStateReasonAndContract() {
+    UUID ready = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    UUID leased = fixture.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID manual = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID contract = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID done = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = ofScope();
 
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, contract, done);
@@ -71,16 +71,16 @@ class OperatorQueriesTest {
 
   @Test
   void workOfAnOlderEpoch_isListedAsSuspended() {
-    UUID leased = scene.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
-    scene.store.rotateEpoch();
+    UUID leased = fixture.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
+    fixture.store.rotateEpoch();
     WorkFilter suspended = ofScope().withState(WorkState.SUSPENDED);
     assertThat(ids(suspended)).containsExactly(leased);
 
-    scene.store.rotateEpoch();
-    UUID ready = scene.ready(scope, ProviderSafety.IDEMPOTENT);
-    UUID manual = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    scene.store.rotateEpoch();
-    UUID fresh = scene.ready(scope, ProviderSafety.IDEMPOTENT);
+    fixture.store.rotateEpoch();
+    UUID ready = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
+    UUID manual = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    fixture.store.rotateEpoch();
+    UUID fresh = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
 
     assertThat(ids(suspended)).containsExactlyInAnyOrder(leased, ready, manual);
     assertThat(ids(suspended.withCode("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
@@ -88,15 +88,15 @@ class OperatorQueriesTest {
     assertThat(ids(ofScope().withState(WorkState.LEASED))).isEmpty();
   }
 
-  /** A list looks at 2,000 Works of every hundred tenants, and a decision at all. */
+  /** A list examines 2,000 jobs per 100 scopes; a command examines all. */
   @Test
-  void rareMatch_endsThePageAtABoundAndGoesOn() {
-    scene.workAt(At.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
-    UUID first = scene.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
+  void scanLimit_appliesToListsButNotToCommands() {
+    fixture.workAt(At.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
+    UUID first = fixture.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> definition =
         OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER);
-    WorkRows.of(scene.store.database, definition).in(scope).write(2_500);
-    scene.store.database.unchecked(
+    WorkRows.of(fixture.store.database, definition).in(scope).write(2_500);
+    fixture.store.database.unchecked(
         "UPDATE durable.work w SET final_state = 'failed', finished_at = now(), revision = 2"
             + " FROM durable.dispatch d WHERE d.work_id = w.work_id;"
             + " DELETE FROM durable.dispatch");
@@ -104,16 +104,16 @@ class OperatorQueriesTest {
 
     assertThat(ids(canceled)).isEmpty();
     assertThat(ids(canceled.withScope(scope))).containsExactly(first);
-    assertDone(scene.operator().retry(canceled, TICKET));
+    assertDone(fixture.operator().retry(canceled, TICKET));
 
-    assertThat(scene.store.state(first)).isEqualTo("ready");
+    assertThat(fixture.store.state(first)).isEqualTo("ready");
   }
 
   @Test
   void work_isFoundWithItsPermitsAndHistory() {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
-    WorkDetails details = scene.find(scope, work).orElseThrow();
+    WorkDetails details = fixture.find(scope, work).orElseThrow();
 
     assertThat(details.work().state()).isEqualTo(WorkState.SUSPENDED);
     assertThat(details.work().suspendReason()).contains(SuspendReason.MANUAL_RESOLUTION);
@@ -126,43 +126,44 @@ class OperatorQueriesTest {
     assertThat(details.history())
         .extracting(WorkHistoryEntry::event)
         .containsExactly("enqueued", "claimed", "unresolved", "suspended");
-    assertThat(scene.find(Store.newScope(), work)).isEmpty();
+    assertThat(fixture.find(Store.newScope(), work)).isEmpty();
   }
 
   @Test
-  void scopes_areListedAcrossTenantsInPages() {
+  void scopes_areListedAcrossPages() {
     WorkRows.of(
-            scene.store.database,
+            fixture.store.database,
             OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
         .inScopes("'tenant-' || (1000 + n)")
         .write(1_001);
 
-    List<ScopeView> tenants = scene.operator().scopes();
+    List<ScopeView> scopes = fixture.operator().scopes();
 
-    assertThat(tenants)
+    assertThat(scopes)
         .hasSize(1_001)
         .isSortedAccordingTo(Comparator.comparing(ScopeView::scope))
         .extracting(ScopeView::state)
         .containsOnly(ScopeState.ACTIVE);
-    assertThat(tenants).extracting(ScopeView::scope).doesNotHaveDuplicates();
+    assertThat(scopes).extracting(ScopeView::scope).doesNotHaveDuplicates();
   }
 
   @Test
   void scopes_areListedByTheOperatorAlone() {
     String list = "SELECT * FROM durable.all_scopes";
 
-    assertThat(Attempt.of(scene.store.database.operator(), list)).isEqualTo(Attempt.OK);
-    assertThat(Attempt.of(scene.store.database.runtime(), list)).isEqualTo("42501");
-    assertThat(Attempt.of(scene.store.database.dispatcher(), list)).isEqualTo("42501");
-    assertThat(Attempt.of(scene.store.database.retention(), list)).isEqualTo("42501");
+    assertThat(Attempt.of(fixture.store.database.operator(), list)).isEqualTo(Attempt.OK);
+    assertThat(Attempt.of(fixture.store.database.runtime(), list)).isEqualTo("42501");
+    assertThat(Attempt.of(fixture.store.database.dispatcher(), list)).isEqualTo("42501");
+    assertThat(Attempt.of(fixture.store.database.retention(), list)).isEqualTo("42501");
   }
 
   @Test
-  void unusableStore_isAProblemOfReadingToo() {
-    scene.store.database.execute("ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
-    scene.store.database.execute(
+  void incompatibleSchema_failsQueries() {
+    fixture.store.database.execute(
+        "ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
+    fixture.store.database.execute(
         "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
-    WorkOperator operator = scene.operator();
+    WorkOperator operator = fixture.operator();
 
     assertThat(
             Stream.<ThrowingCallable>of(
@@ -172,8 +173,8 @@ class OperatorQueriesTest {
                 () -> operator.list(ofScope(), 1),
                 () -> operator.drain(UUID.randomUUID())))
         .allSatisfy(
-            question ->
-                assertThatThrownBy(question)
+            query ->
+                assertThatThrownBy(query)
                     .isInstanceOf(FenceException.class)
                     .hasMessageStartingWith(Problem.SCHEMA_TOO_NEW.code()));
   }
@@ -187,6 +188,6 @@ class OperatorQueriesTest {
   }
 
   private List<UUID> ids(WorkFilter filter, int limit) {
-    return scene.operator().list(filter, limit).stream().map(work -> work.workId()).toList();
+    return fixture.operator().list(filter, limit).stream().map(work -> work.workId()).toList();
   }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
@@ -17,81 +16,79 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** A command that makes Work runnable wakes idle hosts, as an acceptance does. */
+/** A command that makes a job runnable notifies idle workers. */
 class WakeByCommandTest {
 
-  private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
-
-  private final OperatorFixture scene = new OperatorFixture();
+  private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
   private Connection listener;
 
   @BeforeEach
   void listen() throws SQLException {
-    listener = scene.store.database.superuser().getConnection();
+    listener = fixture.store.database.superuser().getConnection();
     listener.createStatement().execute("LISTEN durable_work");
   }
 
   @AfterEach
   void close() throws SQLException {
     listener.close();
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void retry_notifies() throws SQLException {
-    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    idleHost();
+    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    idleWorker();
 
-    assertDone(scene.retry(scope, work));
+    assertDone(fixture.retry(scope, work));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void release_notifies() throws SQLException {
-    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    idleHost();
+    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    idleWorker();
 
-    assertDone(scene.release(scope, work));
+    assertDone(fixture.release(scope, work));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void proofThatNothingWasSent_notifies() throws SQLException {
-    UUID work = scene.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    idleHost();
+    UUID work =
+        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    idleWorker();
 
-    assertDone(scene.reconcile(scene.ask(scope, work), CONTRACT, Evidence.notApplied()));
+    assertDone(fixture.resolve(scope, work, Evidence.notApplied()));
 
-    assertThat(scene.store.state(work)).isEqualTo("ready");
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void releaseOfAnEpoch_notifies() throws SQLException {
-    scene.ready(scope, ProviderSafety.IDEMPOTENT);
-    scene.store.rotateEpoch();
-    idleHost();
+    fixture.ready(scope, ProviderSafety.IDEMPOTENT);
+    fixture.store.rotateEpoch();
+    idleWorker();
 
-    assertDone(scene.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
+    assertDone(fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
-  void command_withoutAnIdleHost_doesNotNotify() throws SQLException {
-    UUID work = scene.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+  void commandWithoutAnIdleWorker_doesNotNotify() throws SQLException {
+    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
 
-    assertDone(scene.release(scope, work));
+    assertDone(fixture.release(scope, work));
 
     assertThat(notifications()).isZero();
   }
 
-  private void idleHost() {
-    scene.store.database.execute(
+  private void idleWorker() {
+    fixture.store.database.execute(
         """
         INSERT INTO durable.worker (worker_id, display_name, epoch, idle_until)
         VALUES (gen_random_uuid(), 'idle', gen_random_uuid(), now() + interval '1 hour')
@@ -99,7 +96,7 @@ class WakeByCommandTest {
   }
 
   private int notifications() throws SQLException {
-    listener.createStatement().execute("SELECT 1"); // what has been sent comes with the answer
+    listener.createStatement().execute("SELECT 1"); // receives pending notifications
     return listener.unwrap(PGConnection.class).getNotifications().length;
   }
 }

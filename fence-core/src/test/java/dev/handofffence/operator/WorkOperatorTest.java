@@ -27,10 +27,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What people on call do, with the operator's login and without the application's classes. */
+/** End-to-end operator workflows with the restricted operator role. */
 class WorkOperatorTest {
 
-  private static final AuditInfo DECISION = AuditInfo.reason("the provider is back").actor("anna");
+  private static final AuditInfo AUDIT = AuditInfo.reason("the provider is back").actor("anna");
   private static final Body<String, String> DOWN = work -> retryBeforeEffect("provider_503");
   private static final Body<String, String> SILENT = work -> ambiguous("timeout");
 
@@ -43,14 +43,14 @@ class WorkOperatorTest {
   }
 
   @Test
-  void counts_sayWhatWaitsAndWhyForAllTenants() {
+  void counts_coverAllScopes() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
-    accept(charge, "tenant-b", "order-2");
+    enqueue(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-b", "order-2");
     run(charge, DOWN);
-    accept(charge, "tenant-c", "order-3");
+    enqueue(charge, "tenant-c", "order-3");
     var mail = contract(ProviderSafety.MANUAL_RESOLUTION);
-    accept(mail, "tenant-a", "mail-1");
+    enqueue(mail, "tenant-a", "mail-1");
     run(mail, SILENT);
 
     assertThat(operator.counts())
@@ -67,10 +67,10 @@ class WorkOperatorTest {
   }
 
   @Test
-  void workOfAnyTenant_isFoundByItsKeyWithItsHistory() {
+  void key_findsAJobInAnyScope() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
-    UUID wanted = accept(charge, "tenant-b", "order-4711");
+    enqueue(charge, "tenant-a", "order-1");
+    UUID wanted = enqueue(charge, "tenant-b", "order-4711");
     run(charge, DOWN);
 
     WorkView found = only(operator.list(byKey("order-4711"), 10));
@@ -86,13 +86,13 @@ class WorkOperatorTest {
   }
 
   @Test
-  void list_hasTheLastAcceptedFirstAndEachStateOnce() {
+  void list_returnsNewestFirst() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    UUID done = accept(charge, "tenant-a", "order-1");
+    UUID done = enqueue(charge, "tenant-a", "order-1");
     run(charge, work -> WorkExit.succeeded("ch_1"));
-    UUID failed = accept(charge, "tenant-b", "order-2");
+    UUID failed = enqueue(charge, "tenant-b", "order-2");
     run(charge, work -> failedWithoutEffect("card_declined"));
-    UUID ready = accept(charge, "tenant-a", "order-3");
+    UUID ready = enqueue(charge, "tenant-a", "order-3");
 
     assertThat(ids(all())).containsExactly(ready, failed, done);
     assertThat(operator.list(all(), 2)).hasSize(2);
@@ -105,23 +105,23 @@ class WorkOperatorTest {
   }
 
   @Test
-  void everythingThatWaitsOrGaveUp_runsAtOnce() {
+  void retry_makesReadyAndFailedJobsDue() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
-    accept(charge, "tenant-b", "order-2");
+    enqueue(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-b", "order-2");
     run(charge, DOWN);
-    accept(charge, "tenant-b", "order-3");
+    enqueue(charge, "tenant-b", "order-3");
     run(charge, work -> failedWithoutEffect("provider_503"));
-    accept(charge, "tenant-b", "order-4");
+    enqueue(charge, "tenant-b", "order-4");
     run(charge, work -> failedWithoutEffect("card_declined"));
     WorkFilter stuck = all().withContract(charge.name()).withCode("provider_503");
 
-    assertThat(operator.dryRun().retry(stuck, DECISION).changed()).isEqualTo(3);
+    assertThat(operator.dryRun().retry(stuck, AUDIT).changed()).isEqualTo(3);
     assertThat(ids(byState(WorkState.FAILED))).hasSize(2);
 
-    CommandResult decided = operator.retry(stuck, DECISION);
+    CommandResult result = operator.retry(stuck, AUDIT);
 
-    assertThat(decided).hasToString("3 changed");
+    assertThat(result).hasToString("3 changed");
     run(charge, work -> WorkExit.succeeded("ch_1"));
     assertThat(ids(byState(WorkState.SUCCEEDED))).hasSize(3);
     assertThat(operator.details(only(operator.list(byKey("order-3"), 1))).history())
@@ -133,11 +133,11 @@ class WorkOperatorTest {
   }
 
   @Test
-  void repeatedDecision_isAnsweredTheSameAndDoesNothingTwice() {
+  void repeatedCommand_isIdempotent() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-a", "order-1");
     run(charge, work -> failedWithoutEffect("refused"));
-    AuditInfo incident = DECISION.commandId("INC-42");
+    AuditInfo incident = AUDIT.commandId("INC-42");
     assertThat(operator.retry(byState(WorkState.FAILED), incident).changed()).isEqualTo(1);
     run(charge, work -> failedWithoutEffect("refused"));
 
@@ -149,10 +149,10 @@ class WorkOperatorTest {
   }
 
   @Test
-  void decisionAboutMany_goesOnAfterACrash() {
+  void bulkCommand_resumesAfterACrash() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     WorkRows.of(store.database, charge).inScopes("'tenant-' || n % 3").write(1_100);
-    AuditInfo incident = DECISION.commandId("INC-43");
+    AuditInfo incident = AUDIT.commandId("INC-43");
     WorkOperator dying =
         operator.onProgress(
             done -> {
@@ -160,10 +160,10 @@ class WorkOperatorTest {
             });
     assertThatThrownBy(() -> dying.cancel(all(), incident)).hasMessage("killed");
 
-    CommandResult decided = operator.cancel(all(), incident);
+    CommandResult result = operator.cancel(all(), incident);
 
-    assertThat(decided.changed()).isEqualTo(1_100);
-    assertThat(decided.refused()).isEmpty();
+    assertThat(result.changed()).isEqualTo(1_100);
+    assertThat(result.refused()).isEmpty();
     assertThat(
             store.database.queryValue(
                 "SELECT count(*) || ' ' || count(DISTINCT work_id) FROM durable.operator_command"))
@@ -171,15 +171,15 @@ class WorkOperatorTest {
   }
 
   @Test
-  void evidence_endsTheDoubtWithAResultThatTheApplicationReads() {
+  void resolve_storesTheResultForTheApplication() {
     var charge = contract(ProviderSafety.MANUAL_RESOLUTION);
-    accept(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-a", "order-1");
     run(charge, SILENT);
-    assertThat(operator.retry(byKey("order-1"), DECISION).refused())
+    assertThat(operator.retry(byKey("order-1"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
     operator.resolve(
-        byState(WorkState.SUSPENDED).withKey("order-1"), Evidence.applied("ch_17"), DECISION);
+        byState(WorkState.SUSPENDED).withKey("order-1"), Evidence.applied("ch_17"), AUDIT);
 
     assertThat(store.queue().scope("tenant-a").find(charge, "order-1").orElseThrow().result())
         .contains("ch_17");
@@ -197,53 +197,53 @@ class WorkOperatorTest {
         .register(Body.executor(charge, work -> ambiguous("timeout")))
         .runOnce(10, Duration.ofMinutes(5));
 
-    assertThat(operator.resolve(byKey("order-1"), Evidence.applied("ch_17"), DECISION).refused())
+    assertThat(operator.resolve(byKey("order-1"), Evidence.applied("ch_17"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
     operator.resolve(
-        byKey("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), DECISION);
+        byKey("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), AUDIT);
 
     assertThat(store.queue().find(charge, "order-1").orElseThrow().result())
         .contains(new Receipt("ch_17", 5));
   }
 
   @Test
-  void decisionOnAStaleRevision_isRefused() {
+  void commandOnAStaleRevision_isRefused() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-a", "order-1");
     long seen = only(operator.list(byKey("order-1"), 1)).revision();
     run(charge, DOWN);
 
-    assertThat(operator.cancel(byKey("order-1").withRevision(seen), DECISION).refused())
+    assertThat(operator.cancel(byKey("order-1").withRevision(seen), AUDIT).refused())
         .containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
     assertThat(ids(byState(WorkState.READY))).hasSize(1);
   }
 
-  /** The second is changed by another person after both were found. */
+  /** Another operator changes the second job after the search has found both. */
   @Test
-  void workThatHasChangedSinceItMatched_isNotCancelledWithTheOthers() {
+  void bulkCancel_skipsConcurrentlyChangedJobs() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
-    accept(charge, "tenant-a", "order-1");
-    accept(charge, "tenant-b", "order-2");
+    enqueue(charge, "tenant-a", "order-1");
+    enqueue(charge, "tenant-b", "order-2");
     run(charge, DOWN);
     WorkFilter stuck = byState(WorkState.READY).withCode("provider_503");
 
-    CommandResult decided =
-        operator.onProgress(soFar -> operator.retry(stuck, DECISION)).cancel(stuck, DECISION);
+    CommandResult result =
+        operator.onProgress(soFar -> operator.retry(stuck, AUDIT)).cancel(stuck, AUDIT);
 
-    assertThat(decided.changed()).isEqualTo(1);
-    assertThat(decided.refused()).containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
+    assertThat(result.changed()).isEqualTo(1);
+    assertThat(result.refused()).containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
   }
 
   @Test
   void afterARestore_onlyWorkThatMayBeRepeatedRuns() {
     var keyed = contract(ProviderSafety.PROVIDER_KEYED);
     var manual = contract(ProviderSafety.MANUAL_RESOLUTION);
-    accept(keyed, "tenant-a", "order-1");
-    accept(manual, "tenant-b", "order-2");
+    enqueue(keyed, "tenant-a", "order-1");
+    enqueue(manual, "tenant-b", "order-2");
     store.rotateEpoch();
     assertThat(ids(byState(WorkState.SUSPENDED).withCode("epoch_changed"))).hasSize(2);
 
-    assertThat(operator.releaseAfterRestore(all(), DECISION).changed()).isEqualTo(2);
+    assertThat(operator.releaseAfterRestore(all(), AUDIT).changed()).isEqualTo(2);
 
     assertThat(only(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
     assertThat(only(operator.list(byKey("order-2"), 1)).suspendReason())
@@ -251,35 +251,35 @@ class WorkOperatorTest {
   }
 
   @Test
-  void afterARotationWithoutRestore_everythingGoesOn() {
-    accept(contract(ProviderSafety.MANUAL_RESOLUTION), "tenant-b", "order-2");
+  void releaseAfterRotation_resumesEveryJob() {
+    enqueue(contract(ProviderSafety.MANUAL_RESOLUTION), "tenant-b", "order-2");
     store.rotateEpoch();
 
-    assertThat(operator.releaseAfterRotation(all(), DECISION).changed()).isEqualTo(1);
+    assertThat(operator.releaseAfterRotation(all(), AUDIT).changed()).isEqualTo(1);
 
     assertThat(only(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
   }
 
   @Test
-  void disabledTenant_hasItsWorkSuspendedOnce() {
-    accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
-    accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-b", "order-1");
+  void disableScope_suspendsJobsOnce() {
+    enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
+    enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-b", "order-1");
 
-    assertThat(operator.disableScope("tenant-a", DECISION)).isEqualTo(1);
-    assertThat(operator.disableScope("tenant-a", DECISION)).isZero();
+    assertThat(operator.disableScope("tenant-a", AUDIT)).isEqualTo(1);
+    assertThat(operator.disableScope("tenant-a", AUDIT)).isZero();
 
     assertThat(operator.scopes())
         .extracting(ScopeView::scope, ScopeView::state)
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple("tenant-a", ScopeState.DISABLED),
             org.assertj.core.groups.Tuple.tuple("tenant-b", ScopeState.ACTIVE));
-    assertThat(operator.retry(all().withScope("tenant-a"), DECISION).refused())
+    assertThat(operator.retry(all().withScope("tenant-a"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.SCOPE_DISABLED, 1L));
   }
 
   @Test
-  void decisionWithoutAnActor_isThatOfTheLogin() {
-    accept(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
+  void actor_defaultsToTheDatabaseRole() {
+    enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
 
     operator.cancel(byKey("order-1"), AuditInfo.reason("a mistake"));
 
@@ -288,13 +288,23 @@ class WorkOperatorTest {
   }
 
   @Test
+  void dryRun_neverDisablesAScopeOrDrainsAWorker() {
+    enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
+
+    assertThatThrownBy(() -> operator.dryRun().disableScope("tenant-a", AUDIT))
+        .hasMessageContaining("dry runs");
+    assertThatThrownBy(() -> operator.dryRun().drain(UUID.randomUUID()))
+        .hasMessageContaining("dry runs");
+    assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.ACTIVE);
+  }
+
+  @Test
   void wrongInput_isRefusedBeforeAnythingIsDone() {
     assertThatThrownBy(() -> AuditInfo.reason("")).isInstanceOf(FenceException.class);
-    assertThatThrownBy(() -> DECISION.commandId("x".repeat(151)))
-        .isInstanceOf(FenceException.class);
+    assertThatThrownBy(() -> AUDIT.commandId("x".repeat(151))).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> byKey("no spaces")).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> operator.list(all(), 0)).isInstanceOf(FenceException.class);
-    assertThatThrownBy(() -> operator.resolve(all(), Evidence.unknown(), DECISION))
+    assertThatThrownBy(() -> operator.resolve(all(), Evidence.unknown(), AUDIT))
         .isInstanceOf(FenceException.class);
   }
 
@@ -302,7 +312,7 @@ class WorkOperatorTest {
     return Store.definition(safety, Store.MUCH_LATER);
   }
 
-  private UUID accept(WorkContract<String, String> contract, String tenant, String key) {
+  private UUID enqueue(WorkContract<String, String> contract, String tenant, String key) {
     return store.queue().scope(tenant).enqueueAndCommit(contract.request(key, "a note")).workId();
   }
 

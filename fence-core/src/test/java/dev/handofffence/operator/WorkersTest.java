@@ -13,46 +13,46 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What an operator sees and asks of workers. */
+/** Listing, draining and resuming workers. */
 class WorkersTest {
 
-  private final OperatorFixture scene = new OperatorFixture();
+  private final OperatorFixture fixture = new OperatorFixture();
 
   @AfterEach
   void close() {
-    scene.close();
+    fixture.close();
   }
 
   @Test
   void worker_isListedDrainedAndResumed() {
     Worker.Builder worker =
-        scene.store.worker(
+        fixture.store.worker(
             OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
             work -> WorkExit.succeeded("sent"));
-    try (Worker host = worker.start()) {
-      await(host, State.HEALTHY);
-      WorkerView listed = scene.operator().workers().get(0);
-      assertThat(listed.epoch()).isEqualTo(scene.store.identity().epoch());
+    try (Worker running = worker.heartbeatInterval(Duration.ofSeconds(1)).start()) {
+      await(running, State.HEALTHY);
+      WorkerView listed = fixture.operator().workers().get(0);
+      assertThat(listed.epoch()).isEqualTo(fixture.store.identity().epoch());
       assertThat(listed.drainRequestedAt()).isEmpty();
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 
-      assertThat(scene.operator().drain(listed.workerId())).isTrue();
-      await(host, State.DRAINING);
-      assertThat(scene.operator().workers().get(0).drainRequestedAt()).isPresent();
+      assertThat(fixture.operator().drain(listed.workerId())).isTrue();
+      await(running, State.DRAINING);
+      assertThat(fixture.operator().workers().get(0).drainRequestedAt()).isPresent();
 
-      assertThat(scene.operator().resume(listed.workerId())).isTrue();
-      await(host, State.HEALTHY);
+      assertThat(fixture.operator().resume(listed.workerId())).isTrue();
+      await(running, State.HEALTHY);
     }
-    assertThat(scene.operator().workers().get(0).stoppedAt()).isPresent();
+    assertThat(fixture.operator().workers().get(0).stoppedAt()).isPresent();
   }
 
   @Test
-  void unknownWorker_isTold() {
-    assertThat(scene.operator().drain(UUID.randomUUID())).isFalse();
-    assertThat(scene.operator().workers()).isEmpty();
+  void drain_returnsFalseForAnUnknownWorker() {
+    assertThat(fixture.operator().drain(UUID.randomUUID())).isFalse();
+    assertThat(fixture.operator().workers()).isEmpty();
   }
 
-  private static void await(Worker host, State state) {
-    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> host.health().state() == state);
+  private static void await(Worker running, State state) {
+    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> running.health().state() == state);
   }
 }

@@ -268,7 +268,7 @@ class RetentionTest {
     UUID free = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     try (CallerSession other = CallerSession.open(fixture.store.database)) {
-      other.execute(OperatorFixture.show(scope));
+      other.execute(fixture.show(scope));
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
 
       assertThat(run().removedWork()).isEqualTo(1);
@@ -292,7 +292,9 @@ class RetentionTest {
         "SET ROLE fence_it_owner"
       })
   void retentionRole_isDenied(String command) {
-    assertThat(Attempt.of(fixture.store.database.retention(), OperatorFixture.show(scope), command))
+    fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+
+    assertThat(Attempt.of(fixture.store.database.retention(), fixture.show(scope), command))
         .isEqualTo("42501");
   }
 

@@ -1,4 +1,4 @@
-package dev.handofffence.operator;
+package dev.handofffence.internal.operator;
 
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static dev.handofffence.fixture.OneDecision.assertRefused;
@@ -10,6 +10,7 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.util.UUID;
@@ -18,29 +19,29 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A decision is judged on what is there when its locks are held, not when it was sent. */
+/** Commands are evaluated against the state after their locks are acquired. */
 class DecisionRacesTest {
 
-  private static OperatorFixture scene;
+  private static LeaseFixture fixture;
 
   private final String scope = Store.newScope();
 
   @BeforeAll
   static void open() {
-    scene = new OperatorFixture();
+    fixture = new LeaseFixture();
   }
 
   @AfterAll
   static void close() {
-    scene.close();
+    fixture.close();
   }
 
-  /** Otherwise the Work would be canceled, and there would be an effect. */
+  /** Otherwise a canceled job could have an effect. */
   @Test
-  void workThatIsTakenMeanwhile_isNotCanceled() throws Exception {
-    UUID work = scene.ready(scope, ProviderSafety.PROVIDER_KEYED);
+  void concurrentlyClaimedJob_isNotCanceled() throws Exception {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    CommandResult decided =
+    CommandResult result =
         whileItWaitsFor(
             """
             INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, lease_owner, granted_at)
@@ -51,51 +52,50 @@ class DecisionRacesTest {
                 lease_expires_at = clock_timestamp() + interval '1 hour' WHERE work_id = '%1$s'
             """
                 .formatted(work),
-            () -> scene.cancel(scope, work));
+            () -> fixture.cancel(scope, work));
 
-    assertDone(decided);
-    assertThat(scene.store.state(work)).isEqualTo("leased");
-    assertThat(scene.store.isCancelRequested(work)).isTrue();
+    assertDone(result);
+    assertThat(fixture.store.state(work)).isEqualTo("leased");
+    assertThat(fixture.store.isCancelRequested(work)).isTrue();
   }
 
-  /** Otherwise it would run in a scope that is disabled. */
   @Test
   void workOfAScopeThatIsDisabledMeanwhile_isNotRetried() throws Exception {
-    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
-    CommandResult decided =
+    CommandResult result =
         whileItWaitsFor(
             "UPDATE durable.scope SET disabled_at = clock_timestamp(), disabled_by = 'olga',"
                 + " disable_reason = 'left' WHERE scope_key = "
                 + ScopeKey.of(scope),
-            () -> scene.retry(scope, work));
+            () -> fixture.retry(scope, work));
 
-    assertRefused(decided, Problem.SCOPE_DISABLED);
-    assertThat(scene.store.state(work)).isEqualTo("failed");
+    assertRefused(result, Problem.SCOPE_DISABLED);
+    assertThat(fixture.store.state(work)).isEqualTo("failed");
   }
 
-  /** Otherwise an old answer of a provider would decide about an attempt made since. */
+  /** Otherwise stale evidence could be applied to a later attempt. */
   @Test
   void workThatChangedMeanwhile_isLeftAlone() throws Exception {
-    UUID work = scene.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
-    CommandResult decided =
+    CommandResult result =
         whileItWaitsFor(
             "UPDATE durable.work SET revision = revision + 1 WHERE work_id = '" + work + "'",
-            () -> scene.retry(scope, work));
+            () -> fixture.retry(scope, work));
 
-    assertRefused(decided, Problem.REVISION_CONFLICT);
+    assertRefused(result, Problem.REVISION_CONFLICT);
   }
 
-  /** Lets a decision wait for a transaction that commits afterwards. */
-  private static <T> T whileItWaitsFor(String sql, Callable<T> decision) throws Exception {
-    try (Connection rival = scene.store.database.superuser().getConnection();
-        var statement = rival.createStatement()) {
-      rival.setAutoCommit(false);
+  /** Runs a command that blocks on a competing transaction, then commits that transaction. */
+  private static <T> T whileItWaitsFor(String sql, Callable<T> audit) throws Exception {
+    try (Connection competitor = fixture.store.database.superuser().getConnection();
+        var statement = competitor.createStatement()) {
+      competitor.setAutoCommit(false);
       statement.execute(sql);
-      Background<T> running = Background.start(decision);
-      Waits.untilWaiting(scene.store.database, 1);
-      rival.commit();
+      Background<T> running = Background.start(audit);
+      Waits.untilWaiting(fixture.store.database, 1);
+      competitor.commit();
       return running.result();
     }
   }

@@ -1,0 +1,169 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.OperatorFixture;
+import dev.handofffence.operator.OperatorFixture.At;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** How commands interact with leases, open handoffs and reconciliation claims. */
+class CommandLeaseTest {
+  private static LeaseFixture fixture;
+
+  private final String scope = Store.newScope();
+
+  @BeforeAll
+  static void open() {
+    fixture = new LeaseFixture();
+  }
+
+  @AfterAll
+  static void close() {
+    fixture.close();
+  }
+
+  @Test
+  void leasedWork_endsAsCanceledWhenNothingWasSent() {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    Claim claim = fixture.lease(scope, work);
+    assertDone(fixture.cancel(scope, work));
+
+    assertThat(fixture.finish(claim, Exit.RETRY)).isEqualTo(NextState.CANCELED);
+
+    assertThat(fixture.store.state(work)).isEqualTo("canceled");
+  }
+
+  @Test
+  void cancel_waitsForAnOpenHandoff() throws Exception {
+    PermittedWork permitted = PermittedWork.create(fixture.store.database);
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
+      permitted.run(
+          fence ->
+              fence.execute(
+                  application.connection(),
+                  (Connection transaction, dev.handofffence.CancellationToken token) -> true,
+                  dev.handofffence.CancellationToken.none()));
+      CompletableFuture<CommandResult> cancel =
+          Background.supply(() -> fixture.cancel(permitted.scopeId(), permitted.id()));
+
+      Waits.untilBlockedBy(fixture.store.database, application.backend());
+      assertThat(cancel).isNotDone();
+      application.commit();
+
+      assertDone(cancel.get(300, TimeUnit.SECONDS));
+      assertThat(fixture.store.state(permitted.id())).isEqualTo("leased");
+      assertThat(fixture.store.isCancelRequested(permitted.id())).isTrue();
+    }
+  }
+
+  @Test
+  void refusal_leavesTheCallersTransactionUsableAndUnlocked() throws SQLException {
+    UUID work = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
+      application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
+
+      assertRefused(
+          cancellation().cancel(application.connection(), scope, work), Problem.WORK_TERMINAL);
+
+      assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
+      assertThat(application.scopes()).isEmpty();
+      assertThat(
+              fixture.store.database.queryValue(
+                  "SELECT work_id FROM durable.work WHERE work_id = '%s' FOR UPDATE NOWAIT"
+                      .formatted(work)))
+          .isEqualTo(work.toString());
+    }
+  }
+
+  /** Happens when two workers reconcile the same job concurrently. */
+  @Test
+  void repeatedReconciliation_isIdempotent() {
+    UUID work =
+        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    var contract =
+        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+    AmbiguousWork claimed = fixture.claimForReconciliation(scope, work);
+    assertDone(fixture.reconcile(claimed, contract, Evidence.notApplied()));
+    String before = fixture.store.everythingOf(work);
+
+    assertThat(fixture.reconcile(claimed, contract, Evidence.notApplied()).refused()).isEmpty();
+    assertRefused(
+        fixture.reconcile(claimed, contract, Evidence.applied("sent")),
+        Problem.IDEMPOTENCY_CONFLICT);
+
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+  }
+
+  @Test
+  void otherStoreOrEpoch_isRefused() {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    StoreIdentity store = fixture.store.identity();
+
+    assertThat(refusalOf(StoreIdentity.of(UUID.randomUUID(), store.epoch()), work))
+        .isEqualTo(Problem.STORE_MISMATCH);
+    assertThat(refusalOf(StoreIdentity.of(store.storeId(), UUID.randomUUID()), work))
+        .isEqualTo(Problem.EPOCH_MISMATCH);
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
+  }
+
+  @Test
+  void lateOutcome_isRecordedAfterTheSuccess() {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    Claim claim = fixture.lease(scope, work);
+    fixture.finish(claim, Exit.SUCCEEDED);
+
+    fixture.finish(claim, Exit.UNKNOWN);
+
+    assertThat(fixture.store.history(work))
+        .isEqualTo("enqueued claimed succeeded late_outcome:lost");
+  }
+
+  /** Otherwise a late outcome could be attributed to the new attempt. */
+  @Test
+  void generation_isAboveThatOfTheLastPermit() {
+    UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
+    Claim before = fixture.lease(scope, work);
+    fixture.finish(before, Exit.NO_EFFECT);
+
+    assertDone(fixture.retry(scope, work));
+
+    assertThat(fixture.lease(scope, work).leaseGeneration())
+        .isGreaterThan(before.leaseGeneration() + 1);
+    assertThat(fixture.finish(before, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+    assertThat(fixture.store.state(work)).isEqualTo("leased");
+  }
+
+  private static Cancellation cancellation() {
+    return fixture.store.cancellation();
+  }
+
+  private Problem refusalOf(StoreIdentity identity, UUID work) {
+    Cancellation application = new Cancellation(identity, fixture.store.database.runtime());
+    return catchThrowableOfType(FenceException.class, () -> application.cancel(scope, work))
+        .problem();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.OperatorFixture;
+import dev.handofffence.operator.OperatorFixture.At;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** How disabling a scope interacts with leases and open handoffs. */
+class DisableScopeLockTest {
+
+  private static final AuditInfo BANKRUPT = AuditInfo.reason("bankrupt").actor("olga");
+  private static final WorkContract<String, String> CONTRACT =
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+
+  private static LeaseFixture fixture;
+
+  private final String scope = Store.newScope();
+
+  @BeforeAll
+  static void open() {
+    fixture = new LeaseFixture();
+  }
+
+  @AfterAll
+  static void close() {
+    fixture.close();
+  }
+
+  @Test
+  void lateOutcome_isRecordedButNotApplied() {
+    UUID work = fixture.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Claim claim = fixture.lease(scope, work);
+    fixture.operator().disableScope(scope, BANKRUPT);
+
+    assertThat(fixture.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
+
+    assertThat(fixture.store.state(work)).isEqualTo("suspended/scope_disabled");
+    assertThat(fixture.store.permits(work)).isEqualTo("unresolved");
+    assertThat(fixture.store.history(work)).contains("late_outcome:succeeded");
+  }
+
+  @Test
+  void workOfADisabledScope_isStillResolvedAndCanceled() {
+    UUID sent = fixture.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID unsent = fixture.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    fixture.operator().disableScope(scope, BANKRUPT);
+
+    assertDone(
+        fixture.reconcile(
+            fixture.claimForReconciliation(scope, sent), CONTRACT, Evidence.applied(null)));
+    assertDone(
+        fixture.reconcile(
+            fixture.claimForReconciliation(scope, unsent), CONTRACT, Evidence.notApplied()));
+    assertThat(fixture.store.state(unsent)).isEqualTo("suspended/scope_disabled");
+    assertDone(fixture.cancel(scope, unsent));
+
+    assertThat(fixture.store.state(sent)).isEqualTo("succeeded");
+    assertThat(fixture.store.state(unsent)).isEqualTo("canceled");
+  }
+
+  @Test
+  void openHandoff_blocksDisablingAndIsReportedOnTimeout() throws Exception {
+    PermittedWork permitted = PermittedWork.create(fixture.store.database);
+    String busy = permitted.scopeId();
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
+      assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
+
+      ScopeDisabler disabler =
+          new ScopeDisabler(fixture.store.identity(), fixture.store.database.operator());
+      assertThatThrownBy(
+              () ->
+                  disabler.disable(
+                      busy,
+                      AuditInfo.reason("bankrupt").actor("olga").commandId("1"),
+                      Duration.ofMillis(300)))
+          .isInstanceOf(FenceException.class)
+          .hasMessageStartingWith("DUR118")
+          .hasMessageContaining("sessions [" + backend(application) + "]");
+      assertThat(permitted.read(PermittedWork.Row.DISPATCH, "state")).isEqualTo("leased");
+
+      CompletableFuture<Long> disable =
+          Background.supply(() -> fixture.operator().disableScope(busy, BANKRUPT));
+      Waits.untilBlockedBy(fixture.store.database, backend(application));
+      application.commit();
+      assertThat(disable.get(300, TimeUnit.SECONDS)).isEqualTo(1);
+    }
+    try (CallerSession application = CallerSession.open(fixture.store.database)) {
+      assertThat(handOff(permitted, application.connection()))
+          .isEqualTo(OperationResult.failure(Problem.SCOPE_DISABLED));
+    }
+  }
+
+  @Test
+  void scopeUnderConstantHandoffs_isDisabled() throws Exception {
+    PermittedWork first = PermittedWork.create(fixture.store.database);
+    String busy = first.scopeId();
+    AtomicBoolean stop = new AtomicBoolean();
+    AtomicInteger handoffs = new AtomicInteger();
+    CountDownLatch underWay = new CountDownLatch(8);
+    List<CompletableFuture<Void>> clients = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      PermittedWork own = PermittedWork.create(fixture.store.database, busy);
+      clients.add(Background.run(() -> handOffUntilDisabled(own, stop, handoffs, underWay)));
+    }
+    try {
+      assertThat(underWay.await(300, TimeUnit.SECONDS)).isTrue();
+      assertThat(fixture.operator().disableScope(busy, BANKRUPT)).isEqualTo(9);
+    } finally {
+      stop.set(true);
+    }
+    for (CompletableFuture<Void> client : clients) {
+      client.get(300, TimeUnit.SECONDS);
+    }
+    assertThat(handoffs.get()).isGreaterThanOrEqualTo(8);
+  }
+
+  private static void handOffUntilDisabled(
+      PermittedWork work, AtomicBoolean stop, AtomicInteger handoffs, CountDownLatch underWay) {
+    try (Connection connection = fixture.store.database.runtime().getConnection()) {
+      connection.setAutoCommit(false);
+      boolean refused = false;
+      while (!refused && !stop.get()) {
+        refused = !handOff(work, connection).isSuccess();
+        connection.commit();
+        if (!refused) {
+          handoffs.incrementAndGet();
+        }
+        underWay.countDown();
+      }
+    } catch (Exception e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static OperationResult<HandoffResult> handOff(PermittedWork work, Connection connection)
+      throws Exception {
+    return work.run(
+        fence ->
+            fence.execute(
+                connection,
+                (Connection transaction, CancellationToken token) -> true,
+                CancellationToken.none()));
+  }
+
+  private static int backend(CallerSession application) {
+    try {
+      return application.backend();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.fixture.OneDecision.TICKET;
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Leases;
+import dev.handofffence.internal.dispatch.Outcomes;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.WorkFilter;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Leases that were granted before an epoch rotation. */
+class EpochLeaseTest {
+
+  private final LeaseFixture fixture = new LeaseFixture();
+  private final String scope = Store.newScope();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "MANUAL_RESOLUTION"})
+  void release_keepsTheLease(ProviderSafety safety) {
+    UUID work = fixture.workAt(At.LEASED, scope, safety);
+    fixture.store.rotateEpoch();
+
+    assertDone(release(false));
+
+    assertThat(fixture.store.state(work)).isEqualTo("leased");
+    fixture.store.expireLease(work);
+    fixture.settleLost(work);
+    assertThat(fixture.store.state(work))
+        .isEqualTo(
+            safety == ProviderSafety.PROVIDER_KEYED ? "ready" : "suspended/manual_resolution");
+  }
+
+  @Test
+  void claimOfTheOldEpoch_staysInvalidAfterRelease() throws Exception {
+    UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
+    Claim old = fixture.lease(scope, work);
+    Leases before = new Leases(fixture.store.identity(), old.leaseOwner());
+    fixture.store.rotateEpoch();
+    assertDone(release(false));
+
+    try (Connection connection = fixture.store.database.runtime().getConnection()) {
+      assertThatThrownBy(
+              () ->
+                  before.finishOne(
+                      connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5)))
+          .isInstanceOfSatisfying(
+              UnusableStoreException.class,
+              e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
+    }
+    assertThat(fixture.store.state(work)).isEqualTo("leased");
+  }
+
+  private CommandResult release(boolean wasRestored) {
+    return wasRestored
+        ? fixture.operator().releaseAfterRestore(ofScope(), TICKET)
+        : fixture.operator().releaseAfterRotation(ofScope(), TICKET);
+  }
+
+  private WorkFilter ofScope() {
+    return WorkFilter.all().withScope(scope);
+  }
+}

@@ -1,0 +1,79 @@
+package dev.handofffence.internal.operator;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.dispatch.Leases;
+import dev.handofffence.internal.dispatch.LostLease;
+import dev.handofffence.internal.dispatch.LostLeases;
+import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Outcomes;
+import dev.handofffence.internal.operator.Reconciliations.Due;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.OperatorFixture;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+
+/** Adds direct control over leases and reconciliation claims. */
+final class LeaseFixture extends OperatorFixture {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private final UUID worker = UUID.randomUUID();
+
+  /** Claims an unfinished job for reconciliation, regardless of its state. */
+  AmbiguousWork claimForReconciliation(String scope, UUID work) {
+    String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
+    store.change("dispatch", work, "reconcile_at = '-infinity'");
+    try (Connection runtime = store.database.runtime().getConnection()) {
+      return new Reconciliations(store.identity(), List.of(), List.of())
+          .claim(runtime, new Due(ScopeKey.of(scope), work))
+          .orElseThrow();
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    } finally {
+      store.change("dispatch", work, "reconcile_at = " + reconcileAt);
+    }
+  }
+
+  CommandResult reconcile(
+      AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
+    return new ReconciliationWriter(store.identity(), store.database.runtime())
+        .record(claimed, contract, outcome);
+  }
+
+  Claim lease(String scope, UUID work) {
+    return store.lease(scope, work, worker);
+  }
+
+  NextState finish(Claim claim, Exit exit) {
+    AttemptOutcome outcome =
+        exit == Exit.SUCCEEDED
+            ? Outcomes.succeeded(claim, new byte[] {'x'})
+            : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
+    try (Connection connection = store.database.runtime().getConnection()) {
+      return new Leases(store.identity(), worker).finishOne(connection, outcome, TIMEOUT);
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  void settleLost(UUID work) {
+    try (Connection connection = store.database.runtime().getConnection()) {
+      LostLease lease =
+          new LostLease(
+              Long.parseLong(store.dispatch(work, "scope_key")),
+              work,
+              Integer.parseInt(store.dispatch(work, "lease_generation")));
+      new LostLeases(store.identity()).settle(connection, List.of(lease));
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+}

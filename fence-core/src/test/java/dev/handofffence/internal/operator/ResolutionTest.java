@@ -1,0 +1,276 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.fixture.OneDecision.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.OneDecision;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.OperatorFixture;
+import dev.handofffence.operator.OperatorFixture.At;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** How evidence from operators and reconcilers settles permits (protocol section 7). */
+class ResolutionTest {
+
+  private static final RetryPolicy ONCE =
+      RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1));
+
+  private static final WorkContract<String, String> CONTRACT =
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+
+  private static LeaseFixture fixture;
+
+  private final String scope = Store.newScope();
+
+  @BeforeAll
+  static void open() {
+    fixture = new LeaseFixture();
+  }
+
+  @AfterAll
+  static void close() {
+    fixture.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "IDEMPOTENT, reconcile",
+    "PROVIDER_KEYED, reconcile",
+    "RECONCILE_BEFORE_RETRY, reconcile",
+    "IDEMPOTENT, resolve",
+    "PROVIDER_KEYED, resolve",
+    "RECONCILE_BEFORE_RETRY, resolve",
+  })
+  void applied_endsAsSucceededAlsoWithoutAResult(ProviderSafety safety, String kind) {
+    UUID work = ambiguousJob(safety);
+
+    assertDone(submitEvidence(kind, work, Evidence.applied(null)));
+
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
+    assertThat(fixture.store.permits(work)).isEqualTo("applied");
+    assertThat(fixture.store.isDispatched(work)).isFalse();
+    assertThat(fixture.store.history(work))
+        .endsWith("succeeded:" + kind + " " + kind + ":succeeded");
+    assertThat(result(work)).isEqualTo("null");
+  }
+
+  @Test
+  void appliedWithManualResolution_needsAResult() {
+    UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
+    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
+    assertRefused("reconcile", work, Evidence.applied("sent"), Problem.EVIDENCE_REQUIRED);
+
+    assertDone(submitEvidence("resolve", work, Evidence.applied("sent")));
+
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
+    assertThat(result(work)).isEqualTo("sent");
+  }
+
+  @Test
+  void appliedWithManualResolution_needsNoResultOfAContractThatHasNone() {
+    WorkContract<String, Void> definition =
+        WorkContract.of("notes.post", String.class, Void.class, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.store.write(scope, definition);
+    fixture.finish(fixture.lease(scope, work), Exit.UNKNOWN);
+
+    assertDone(submitEvidence("resolve", work, Evidence.applied(null)));
+
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void resultOfAnotherFormat_isNoEvidence() {
+    UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
+    for (Object result : List.of(List.of(1), new byte[] {'1'})) {
+      OneDecision.assertRefused(
+          fixture.resolve(scope, work, Evidence.applied(result)), Problem.EVIDENCE_REQUIRED);
+    }
+
+    UUID claimed = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkContract<String, Integer> deployed =
+        WorkContract.of(
+            "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    ReconciliationWriter writer =
+        new ReconciliationWriter(fixture.store.identity(), fixture.store.database.runtime());
+    OneDecision.assertRefused(
+        writer.record(
+            fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),
+        Problem.EVIDENCE_REQUIRED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, ready",
+    "MANUAL_RESOLUTION, suspended/manual_resolution",
+  })
+  void notApplied_retriesUnlessResolutionIsManual(ProviderSafety safety, String state) {
+    UUID work = ambiguousJob(safety);
+
+    assertDone(submitEvidence("resolve", work, Evidence.notApplied()));
+
+    assertThat(fixture.store.state(work)).isEqualTo(state);
+    assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
+    assertThat(fixture.store.dispatch(work, "ambiguous")).isEqualTo("f");
+  }
+
+  @Test
+  void retryAfterEvidence_hasTheNextAttemptNumber() {
+    UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+
+    assertThat(fixture.lease(scope, work).attempt()).isEqualTo(2);
+
+    assertThat(fixture.store.permits(work)).isEqualTo("no_effect admitted");
+  }
+
+  @Test
+  void manualResolution_isRetriedByCommandAlone() {
+    UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
+    OneDecision.assertRefused(fixture.retry(scope, work), Problem.EVIDENCE_REQUIRED);
+    assertDone(submitEvidence("resolve", work, Evidence.notApplied()));
+
+    assertDone(fixture.retry(scope, work));
+
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
+    assertThat(fixture.lease(scope, work).attempt()).isEqualTo(2);
+  }
+
+  @Test
+  void notApplied_withoutAnAttemptLeftIsFailed() {
+    UUID work = ambiguousJob(ProviderSafety.PROVIDER_KEYED);
+
+    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+
+    assertThat(fixture.store.state(work)).isEqualTo("failed");
+    assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
+  }
+
+  @Test
+  void notApplied_carriesOutARequestedCancellation() {
+    UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    assertDone(fixture.cancel(scope, work));
+    OneDecision.assertRefused(fixture.retry(scope, work), Problem.CANCELLATION_REQUESTED);
+
+    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+
+    assertThat(fixture.store.state(work)).isEqualTo("canceled");
+  }
+
+  /** "Applied" settles the latest permit; "not applied" settles all. */
+  @ParameterizedTest
+  @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})
+  void severalAmbiguousAttempts_areResolvedTogether(boolean applied, String permits, String state) {
+    UUID work = fixture.workAt(At.LEASED_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
+    assertDone(fixture.cancel(scope, work));
+    fixture.store.expireLease(work);
+    fixture.settleLost(work);
+    assertThat(fixture.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+
+    assertDone(
+        submitEvidence("resolve", work, applied ? Evidence.applied(null) : Evidence.notApplied()));
+
+    assertThat(fixture.store.permits(work)).isEqualTo(permits);
+    assertThat(fixture.store.state(work)).isEqualTo(state);
+  }
+
+  @Test
+  void passedDeadline_leavesReconciliationOpen() {
+    UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    fixture.store.passDeadline(work);
+    OneDecision.assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
+
+    assertDone(submitEvidence("reconcile", work, Evidence.applied(null)));
+
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
+  }
+
+  @Test
+  void unambiguousJob_refusesEvidence() {
+    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
+
+    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
+    assertRefused("reconcile", work, Evidence.notApplied(), Problem.EVIDENCE_REQUIRED);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"READY", "READY_AMBIGUOUS", "LEASED"})
+  void workThatIsNotSuspended_isNotResolvedOrReleased(At at) {
+    UUID work = fixture.workAt(at, scope, ProviderSafety.IDEMPOTENT);
+
+    assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
+    assertRefused("reconcile", work, Evidence.notApplied(), Problem.TRANSITION_REJECTED);
+    String before = fixture.store.everythingOf(work);
+    OneDecision.assertRefused(fixture.release(scope, work), Problem.TRANSITION_REJECTED);
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
+  void workThatHasEnded_isNotResolvedOrReleased(At at) {
+    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+
+    assertRefused("resolve", work, Evidence.applied(null), Problem.WORK_TERMINAL);
+    OneDecision.assertRefused(fixture.release(scope, work), Problem.WORK_TERMINAL);
+  }
+
+  @Test
+  void undecodableJob_canBeReleased() {
+    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
+
+    assertDone(fixture.release(scope, work));
+
+    assertThat(fixture.store.state(work)).isEqualTo("ready");
+    assertThat(fixture.lease(scope, work).attempt()).isEqualTo(1);
+  }
+
+  /** A job that is safe to repeat is suspended only after its last attempt. */
+  private UUID ambiguousJob(ProviderSafety safety) {
+    boolean mayBeRepeated =
+        safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
+    UUID work =
+        fixture.store.write(
+            scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.MUCH_LATER));
+    return fixture.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
+  }
+
+  private CommandResult submitEvidence(String kind, UUID work, Evidence<String> evidence) {
+    return kind.equals("resolve")
+        ? fixture.resolve(scope, work, evidence)
+        : fixture.reconcile(fixture.claimForReconciliation(scope, work), CONTRACT, evidence);
+  }
+
+  private void assertRefused(String kind, UUID work, Evidence<String> evidence, Problem problem) {
+    AmbiguousWork claimed =
+        kind.equals("resolve") ? null : fixture.claimForReconciliation(scope, work);
+    String before = fixture.store.everythingOf(work);
+
+    OneDecision.assertRefused(
+        claimed == null
+            ? fixture.resolve(scope, work, evidence)
+            : fixture.reconcile(claimed, CONTRACT, evidence),
+        problem);
+
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+  }
+
+  private static String result(UUID work) {
+    return fixture.store.database.queryValue(
+        "SELECT convert_from(result, 'UTF8') FROM durable.permit WHERE work_id = '%s' AND state = 'applied'"
+            .formatted(work));
+  }
+}
