@@ -29,7 +29,7 @@ public final class Invocation {
   private final Claim claim;
   private final StoreIdentity store;
   private final FenceSettings settings;
-  private final StoreTransactionOutcomes outcomes;
+  private final CommitVerifier verifier;
   private final InvocationFence fence;
   private final AtomicBoolean inHandoff = new AtomicBoolean();
 
@@ -42,12 +42,11 @@ public final class Invocation {
     ENDED
   }
 
-  Invocation(
-      Claim claim, StoreIdentity store, FenceSettings settings, StoreTransactionOutcomes outcomes) {
+  Invocation(Claim claim, StoreIdentity store, FenceSettings settings, CommitVerifier verifier) {
     this.claim = Objects.requireNonNull(claim, "claim");
     this.store = Objects.requireNonNull(store, "store");
     this.settings = Objects.requireNonNull(settings, "settings");
-    this.outcomes = Objects.requireNonNull(outcomes, "outcomes");
+    this.verifier = Objects.requireNonNull(verifier, "verifier");
     this.fence = new InvocationFence(this);
   }
 
@@ -119,8 +118,8 @@ public final class Invocation {
     sent = true;
   }
 
-  StoreTransactionOutcomes outcomes() {
-    return outcomes;
+  CommitVerifier verifier() {
+    return verifier;
   }
 
   Claim claim() {

@@ -17,13 +17,12 @@ public final class InvocationBinder {
 
   private final StoreIdentity store;
   private final FenceSettings settings;
-  private final StoreTransactionOutcomes outcomes;
+  private final CommitVerifier verifier;
 
-  private InvocationBinder(
-      StoreIdentity store, FenceSettings settings, StoreTransactionOutcomes outcomes) {
+  private InvocationBinder(StoreIdentity store, FenceSettings settings, CommitVerifier verifier) {
     this.store = Objects.requireNonNull(store, "store");
     this.settings = Objects.requireNonNull(settings, "settings");
-    this.outcomes = Objects.requireNonNull(outcomes, "outcomes");
+    this.verifier = Objects.requireNonNull(verifier, "verifier");
   }
 
   /**
@@ -32,14 +31,11 @@ public final class InvocationBinder {
    * @throws IllegalCallerException if the lookup does not belong to the worker's invoker
    */
   public static InvocationBinder open(
-      Lookup invoker,
-      StoreIdentity store,
-      FenceSettings settings,
-      StoreTransactionOutcomes outcomes) {
+      Lookup invoker, StoreIdentity store, FenceSettings settings, CommitVerifier verifier) {
     if (!isInvoker(invoker)) {
       throw new IllegalCallerException("Only the worker can create invocations");
     }
-    return new InvocationBinder(store, settings, outcomes);
+    return new InvocationBinder(store, settings, verifier);
   }
 
   private static boolean isInvoker(Lookup lookup) {
@@ -56,6 +52,6 @@ public final class InvocationBinder {
    */
   public Invocation prepare(Claim claim) {
     settings.endpoints().discover();
-    return new Invocation(claim, store, settings, outcomes);
+    return new Invocation(claim, store, settings, verifier);
   }
 }

@@ -85,7 +85,7 @@ final class InvocationFence implements HandoffFence {
       throw new IllegalArgumentException("handoff must be a result of HandoffFence.execute()");
     }
     if (!decision.isCommitted()) {
-      invocation.outcomes().requireCommitted(decision.transactionId());
+      invocation.verifier().requireCommitted(decision.transactionId());
     }
   }
 

@@ -12,9 +12,9 @@ import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.handoff.CommitVerifier;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
-import dev.handofffence.internal.handoff.StoreTransactionOutcomes;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.WorkReader;
@@ -46,7 +46,7 @@ final class Invoker {
             MethodHandles.lookup(),
             config.store(),
             config.queue().fences(),
-            new StoreTransactionOutcomes(config.runtimeDataSource(), config.store()));
+            new CommitVerifier(config.runtimeDataSource(), config.store()));
     this.transactions = config.queue().transactions();
     this.events = events;
     this.maxResultBytes = config.queue().maxPayloadBytes();

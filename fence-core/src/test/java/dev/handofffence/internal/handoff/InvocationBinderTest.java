@@ -35,7 +35,7 @@ class InvocationBinderTest {
                     caller,
                     STORE,
                     FenceSettings.of(new PGSimpleDataSource(), Set.of()),
-                    new StoreTransactionOutcomes(new PGSimpleDataSource(), STORE)))
+                    new CommitVerifier(new PGSimpleDataSource(), STORE)))
         .isInstanceOf(IllegalCallerException.class);
   }
 }

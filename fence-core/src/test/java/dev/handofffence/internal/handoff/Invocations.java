@@ -30,8 +30,7 @@ public final class Invocations {
         SETTINGS.computeIfAbsent(
             database.name(), name -> FenceSettings.of(database.runtime(), Set.of()));
     settings.endpoints().discover();
-    return new Invocation(
-        claim, store, settings, new StoreTransactionOutcomes(database.runtime(), store));
+    return new Invocation(claim, store, settings, new CommitVerifier(database.runtime(), store));
   }
 
   /** Marks the invocation as prepared without calling the fence. */

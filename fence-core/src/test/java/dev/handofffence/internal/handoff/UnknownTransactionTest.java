@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Test;
 class UnknownTransactionTest {
 
   private static DurableDatabase database;
-  private static StoreTransactionOutcomes outcomes;
+  private static CommitVerifier verifier;
 
   @BeforeAll
   static void createDatabase() {
     database = DurableDatabase.create();
     ApplicationSchema.create(database);
-    outcomes = new StoreTransactionOutcomes(database.runtime(), database.store());
+    verifier = new CommitVerifier(database.runtime(), database.store());
   }
 
   @AfterAll
@@ -36,7 +36,7 @@ class UnknownTransactionTest {
   @Test
   void idFromTheFuture_isUnknown() {
     TransactionId id = unknownTransaction(database.store(), (1L << 40) + 5_000);
-    assertThat(outcomes.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
+    assertThat(verifier.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
   }
 
   @Test
@@ -49,8 +49,7 @@ class UnknownTransactionTest {
   @Test
   void rotatedEpoch_isRefused() {
     try (DurableDatabase rotated = DurableDatabase.create()) {
-      StoreTransactionOutcomes before =
-          new StoreTransactionOutcomes(rotated.runtime(), rotated.store());
+      CommitVerifier before = new CommitVerifier(rotated.runtime(), rotated.store());
       rotated.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
       assertThatThrownBy(() -> before.outcomeOf(unknownTransaction(rotated.store(), 1L << 40)))
           .isInstanceOfSatisfying(
@@ -63,7 +62,7 @@ class UnknownTransactionTest {
   }
 
   private static void assertProblem(StoreIdentity store, Problem problem) {
-    assertThatThrownBy(() -> outcomes.outcomeOf(unknownTransaction(store, 1)))
+    assertThatThrownBy(() -> verifier.outcomeOf(unknownTransaction(store, 1)))
         .isInstanceOfSatisfying(
             FenceException.class, e -> assertThat(e.problem()).isEqualTo(problem));
   }

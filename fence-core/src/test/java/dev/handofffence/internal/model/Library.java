@@ -41,7 +41,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 /** Does each {@link Action} with the statements of the library, on a real server. */
 final class Library implements AutoCloseable {
 
-  /** A Work, alone in its scope. */
+  /** A job in its own scope. */
   record Subject(String scope, UUID id) {
 
     long scopeKey() {
@@ -117,7 +117,7 @@ final class Library implements AutoCloseable {
             CASE WHEN d.work_id IS NOT NULL THEN concat_ws(' ', d.state, d.reason, 'revision', d.revision,
                     'claim', d.lease_generation, 'attempt', d.attempt, 'lost', d.lost_lease_count, 'declined', d.decode_failure_count,
                     'old', (d.epoch_no < s.epoch_no)::text, 'canceled', (d.cancel_requested_at IS NOT NULL)::text,
-                    'doubt', d.ambiguous::text)
+                    'ambiguous', d.ambiguous::text)
                  WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
                  ELSE 'succeeded' END,
             (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)

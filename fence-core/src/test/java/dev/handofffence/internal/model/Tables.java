@@ -193,7 +193,8 @@ final class Tables {
       text.add("revision %d claim %d".formatted(revision, generation));
       text.add("attempt %d lost %d declined %d".formatted(attempt, lost, declined));
       text.add(
-          "old %s canceled %s doubt %s".formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
+          "old %s canceled %s ambiguous %s"
+              .formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
     }
     for (int g = 1; g < permits.length; g++) {
       if (permits[g] != Permit.ABSENT) {

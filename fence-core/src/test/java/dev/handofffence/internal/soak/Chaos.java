@@ -156,7 +156,7 @@ final class Chaos {
       SoakContext.EnqueuedJob chosen =
           context.enqueuedJobs.get(count - 1 - random.nextInt(Math.min(count, 60)));
       AuditInfo unwanted =
-          AuditInfo.reason("unwanted").actor("turmoil").commandId("turmoil-" + newId());
+          AuditInfo.reason("unwanted").actor("chaos").commandId("chaos-" + newId());
       Retries.retry(() -> context.cancel(about(chosen.scope(), chosen.work()), unwanted));
     }
   }
@@ -222,7 +222,7 @@ final class Chaos {
                   store
                       .epoch()
                       .filter(epoch -> !epoch.equals(active))
-                      .orElseGet(() -> store.rotateEpoch("turmoil", reason, TIMEOUT)));
+                      .orElseGet(() -> store.rotateEpoch("chaos", reason, TIMEOUT)));
       context.enterEpoch(new StoreIdentity(Retries.retry(store::storeId), next));
       return true;
     } catch (FenceException e) {

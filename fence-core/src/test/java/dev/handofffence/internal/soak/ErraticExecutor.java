@@ -182,7 +182,7 @@ record ErraticExecutor(
   @Override
   public void onCompletion(DSLContext tx, Work<String, String> work) {
     tx.execute(
-        "INSERT INTO app.told VALUES (?, ?, clock_timestamp())",
+        "INSERT INTO app.completion VALUES (?, ?, clock_timestamp())",
         work.id(),
         work.state().name().toLowerCase(Locale.ROOT));
     mishaps.inject(20);

@@ -89,7 +89,7 @@ final class SoakContext implements AutoCloseable {
 
   /** Disables a scope unless the lock wait times out. */
   void disable(String scope, Duration timeout) {
-    AuditInfo decision = AuditInfo.reason("gone").actor("turmoil").commandId("gone");
+    AuditInfo decision = AuditInfo.reason("gone").actor("chaos").commandId("gone");
     new ScopeDisabler(store, operators).disable(scope, decision, timeout);
   }
 

@@ -49,10 +49,10 @@ class WorkSoak {
         Chaos chaos = new Chaos(context, server, fleet, seed);
         report("struck: " + chaos.run(time, () -> check(fleet, commands)));
         traffic.stop();
-        report("commands of acceptance: " + commands.result());
+        report("Enqueue requests: " + commands.result());
         settle(context, fleet);
         context.observations.atRest();
-        report("Works: " + summary(database) + ", effects " + context.provider.effects());
+        report("Jobs: " + summary(database) + ", effects " + context.provider.effects());
         report("History: " + events(database));
         List<Violation> violations =
             HistoryChecker.check(database.superuser(), context.observations);
@@ -66,7 +66,7 @@ class WorkSoak {
   private static void check(Fleet fleet, Background<?> commands) {
     fleet.check();
     if (commands.isDone()) {
-      throw new AssertionError("Acceptance has ended", failureOf(commands));
+      throw new AssertionError("Traffic stopped unexpectedly", failureOf(commands));
     }
   }
 
@@ -113,12 +113,12 @@ class WorkSoak {
   private static String summary(DurableDatabase database) {
     return database.queryValue(
         """
-        SELECT string_agg(format('%s %s', kind, works), ', ' ORDER BY kind)
-        FROM (SELECT concat_ws('/', state, reason) AS kind, count(*) AS works
+        SELECT string_agg(format('%s %s', kind, jobs), ', ' ORDER BY kind)
+        FROM (SELECT concat_ws('/', state, reason) AS kind, count(*) AS jobs
               FROM durable.work_state GROUP BY 1
               UNION ALL SELECT 'claims', count(*) FROM durable.permit
               UNION ALL SELECT 'handoffs', count(*) FROM app.handoff
-              UNION ALL SELECT 'told', count(*) FROM app.told) s
+              UNION ALL SELECT 'callbacks', count(*) FROM app.completion) s
         """);
   }
 

@@ -76,7 +76,7 @@ final class StoreReader {
     each(PERMITS, row -> add(row, permit(row)));
     each("SELECT * FROM durable.work_event", row -> add(row, event(row)));
     each(HANDOFFS, row -> add(row, handoff(row)));
-    each("SELECT * FROM app.told", row -> add(row, observed(row)));
+    each("SELECT * FROM app.completion", row -> add(row, completion(row)));
   }
 
   private void each(String query, RowReader reader) throws SQLException {
@@ -171,7 +171,7 @@ final class StoreReader {
         time(row, "committed_at"), row.getObject("worker_id", UUID.class), row.getInt("attempt"));
   }
 
-  private static Completion observed(ResultSet row) throws SQLException {
+  private static Completion completion(ResultSet row) throws SQLException {
     return new Completion(time(row, "told_at"), row.getString("state"));
   }
 

@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code Connection.commit()} is not enough: it returns normally if PostgreSQL rolled back after
  * a swallowed error, and it throws if only the response to a successful commit was lost.
  */
-public final class StoreTransactionOutcomes {
+public final class CommitVerifier {
 
   private static final String UNASSIGNED_TRANSACTION_ID = "22023";
 
   private final DataSource runtime;
   private final StoreIdentity store;
 
-  public StoreTransactionOutcomes(DataSource runtime, StoreIdentity store) {
+  public CommitVerifier(DataSource runtime, StoreIdentity store) {
     this.runtime = Objects.requireNonNull(runtime, "runtime");
     this.store = Objects.requireNonNull(store, "store");
   }
