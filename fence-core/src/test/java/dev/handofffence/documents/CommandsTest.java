@@ -71,6 +71,12 @@ class CommandsTest {
             });
   }
 
+  @ParameterizedTest
+  @MethodSource("pages")
+  void everyLine_hasAtMost160Characters(Page page) {
+    assertThat(page.text().lines().filter(line -> line.length() > 160)).isEmpty();
+  }
+
   private void check(String word, String command) {
     if (word.startsWith("-P")) {
       for (String profile : word.substring(2).split(",", -1)) {

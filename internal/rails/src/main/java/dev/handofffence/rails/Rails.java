@@ -11,10 +11,8 @@ final class Rails {
   private static final String IMAGE = "fence.test.image";
 
   /**
-   * Tests of what a pooler in transaction mode promises. Others listen or ask for settings of their
-   * own session (most of WorkerWakeTest, acceptance), or count or cut connections of the server,
-   * which the pooler keeps as it likes (WorkerStopTest, WorkerRestartTest, and the four methods at
-   * the end).
+   * Tests that are valid under transaction pooling. Excludes tests that use LISTEN or session
+   * settings, or that count or terminate server connections.
    */
   static final String POOLED_TESTS =
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
