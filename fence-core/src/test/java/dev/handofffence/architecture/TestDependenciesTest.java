@@ -28,8 +28,7 @@ class TestDependenciesTest {
           .because("tests of implementation details belong under dev.handofffence.internal");
 
   /**
-   * Shared fixtures may use these types to seed rows and identify claims, but not to run library
-   * operations.
+   * Shared fixtures may only seed rows, identify claims, and mark an invocation as prepared in tests that do not concern the fence.
    */
   @ArchTest
   static final ArchRule fixtures_useNoInternalOperations =

@@ -334,7 +334,7 @@ final class ProblemFixture implements AutoCloseable {
 
   private WorkQueue queue() {
     return WorkQueue.builder(database.runtime())
-        .epoch(database.store().epoch())
+        .epoch(database.epoch())
         .build()
         .scope(SCOPE);
   }

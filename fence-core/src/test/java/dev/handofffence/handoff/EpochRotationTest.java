@@ -109,7 +109,7 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   private UUID epoch() {
-    return database.store().epoch();
+    return database.epoch();
   }
 
   private static void assertPrepared(OperationResult<HandoffResult> result) {

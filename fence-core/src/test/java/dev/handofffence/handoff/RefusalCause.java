@@ -102,7 +102,7 @@ enum RefusalCause {
         SET store_id = '%s', active_epoch = '%s', schema_version = 1, min_reader_version = 1,
             min_writer_version = 1
         """
-            .formatted(database.store().storeId(), database.store().epoch()));
+            .formatted(database.storeId(), database.epoch()));
   }
 
   private static BiConsumer<DurableDatabase, PermittedWork> store(String assignments) {

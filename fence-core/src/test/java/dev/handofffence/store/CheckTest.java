@@ -21,8 +21,8 @@ class CheckTest {
   @Test
   void deployedStore_hasNoFindings() {
     assertThat(store.check()).isEmpty();
-    assertThat(store.storeId()).isEqualTo(database.store().storeId());
-    assertThat(store.epoch()).contains(database.store().epoch());
+    assertThat(store.storeId()).isEqualTo(database.storeId());
+    assertThat(store.epoch()).contains(database.epoch());
   }
 
   @ParameterizedTest

@@ -253,9 +253,8 @@ class SecretsTest {
   }
 
   private Worker.Builder builder(DataSource runtime) {
-    var store = database.store();
     return Worker.builder(
-            WorkQueue.builder(runtime).storeId(store.storeId()).epoch(store.epoch()).build())
+            WorkQueue.builder(runtime).storeId(database.storeId()).epoch(database.epoch()).build())
         .dispatcher(database.dispatcher());
   }
 

@@ -60,13 +60,13 @@ class StoppedRunTest {
   @Test
   void otherEpoch_doesNothing() {
     assertStopped(
-        store.builder(store.identity().storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
+        store.builder(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
   }
 
   @Test
   void otherStore_doesNothing() {
     assertStopped(
-        store.builder(UUID.randomUUID(), store.identity().epoch()), Problem.STORE_MISMATCH);
+        store.builder(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
   }
 
   @Test

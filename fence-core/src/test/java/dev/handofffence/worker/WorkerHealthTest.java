@@ -172,7 +172,7 @@ class WorkerHealthTest {
     UUID next = UUID.randomUUID();
     Worker.Builder fresh =
         store
-            .builder(store.identity().storeId(), next)
+            .builder(store.storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(old).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
@@ -196,7 +196,7 @@ class WorkerHealthTest {
     UUID next = UUID.randomUUID();
     Worker.Builder builder =
         store
-            .builder(store.identity().storeId(), next)
+            .builder(store.storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
@@ -212,7 +212,7 @@ class WorkerHealthTest {
   void workerOfAnotherStore_isIncompatible() {
     Worker.Builder builder =
         store
-            .builder(UUID.randomUUID(), store.identity().epoch())
+            .builder(UUID.randomUUID(), store.epoch())
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker = WorkerFixture.quick(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
@@ -226,7 +226,7 @@ class WorkerHealthTest {
   void workerOfAnotherStore_staysIncompatible() {
     Worker.Builder builder =
         store
-            .builder(UUID.randomUUID(), store.identity().epoch())
+            .builder(UUID.randomUUID(), store.epoch())
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     AtomicInteger inARow = new AtomicInteger();
     try (Worker worker = builder.start()) {

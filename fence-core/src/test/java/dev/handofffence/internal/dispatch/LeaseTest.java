@@ -3,6 +3,7 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
@@ -238,7 +239,7 @@ class LeaseTest {
   }
 
   private static void cancel(Connection transaction, UUID work) {
-    assertDone(store.cancellation().cancel(transaction, Store.SCOPE, work));
+    assertDone(new Cancellation(store.identity(), store.database.runtime()).cancel(transaction, Store.SCOPE, work));
   }
 
   private static void leave(String interval, UUID work) {
