@@ -28,7 +28,8 @@ class TestDependenciesTest {
           .because("tests of implementation details belong under dev.handofffence.internal");
 
   /**
-   * Shared fixtures may only seed rows, identify claims, and mark an invocation as prepared in tests that do not concern the fence.
+   * Shared fixtures may only seed rows, identify claims, and mark an invocation as prepared in
+   * tests that do not concern the fence.
    */
   @ArchTest
   static final ArchRule fixtures_useNoInternalOperations =

@@ -333,10 +333,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.builder(database.runtime())
-        .epoch(database.epoch())
-        .build()
-        .scope(SCOPE);
+    return WorkQueue.builder(database.runtime()).epoch(database.epoch()).build().scope(SCOPE);
   }
 
   private Worker.Builder worker(WorkExecutor<?, ?> executor) {

@@ -59,14 +59,12 @@ class StoppedRunTest {
 
   @Test
   void otherEpoch_doesNothing() {
-    assertStopped(
-        store.builder(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
+    assertStopped(store.builder(store.storeId(), UUID.randomUUID()), Problem.EPOCH_MISMATCH);
   }
 
   @Test
   void otherStore_doesNothing() {
-    assertStopped(
-        store.builder(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
+    assertStopped(store.builder(UUID.randomUUID(), store.epoch()), Problem.STORE_MISMATCH);
   }
 
   @Test

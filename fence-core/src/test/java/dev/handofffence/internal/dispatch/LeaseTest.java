@@ -3,10 +3,10 @@ package dev.handofffence.internal.dispatch;
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.operator.Cancellation;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -239,7 +239,9 @@ class LeaseTest {
   }
 
   private static void cancel(Connection transaction, UUID work) {
-    assertDone(new Cancellation(store.identity(), store.database.runtime()).cancel(transaction, Store.SCOPE, work));
+    assertDone(
+        new Cancellation(store.identity(), store.database.runtime())
+            .cancel(transaction, Store.SCOPE, work));
   }
 
   private static void leave(String interval, UUID work) {
