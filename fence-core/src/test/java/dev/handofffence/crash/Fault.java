@@ -49,8 +49,8 @@ enum Fault {
     @Override
     List<Mutation> mutations() {
       return List.of(
-          new Mutation("dispatch/SettleSql", "LeaseBatch.isOwned(ROW)", "IS_LEASED"),
-          new Mutation("dispatch/LeaseBatch", ".and(row.LEASE_GENERATION.eq(generation))", ""));
+          new Mutation("dispatch/SettleSql", "LeaseBatchSql.isOwned(ROW)", "IS_LEASED"),
+          new Mutation("dispatch/LeaseBatchSql", ".and(row.LEASE_GENERATION.eq(generation))", ""));
     }
   },
 
@@ -67,7 +67,7 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation(
-              "dispatch/TransitionRules",
+              "dispatch/TransitionRulesSql",
               "ambiguous.and(reconciled.or(manual))",
               "manual.and(reconciled)"));
     }
@@ -126,7 +126,7 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation(
-              "dispatch/TransitionRules",
+              "dispatch/TransitionRulesSql",
               ".when(ambiguous, suspend(",
               ".when(ambiguous.andNot(canceled), suspend("));
     }

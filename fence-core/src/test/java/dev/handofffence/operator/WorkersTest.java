@@ -32,7 +32,7 @@ class WorkersTest {
     try (Worker running = worker.heartbeatInterval(Duration.ofSeconds(1)).start()) {
       await(running, State.HEALTHY);
       WorkerView listed = fixture.operator().workers().get(0);
-      assertThat(listed.epoch()).isEqualTo(fixture.store.identity().epoch());
+      assertThat(listed.epoch()).isEqualTo(fixture.store.epoch());
       assertThat(listed.drainRequestedAt()).isEmpty();
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 

@@ -32,13 +32,13 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public WorkStore deploy() {
-    MigrationHistory.find(dataSource)
+    MigrationHistorySql.find(dataSource)
         .ifPresentOrElse(
             history -> Migration.run(dataSource, history),
             () -> SchemaInspection.of(dataSource).requireUsable());
     roles
-        .or(() -> RoleGrants.currentRoles(dataSource))
-        .ifPresent(names -> RoleGrants.grant(dataSource, names));
+        .or(() -> RoleGrantsSql.currentRoles(dataSource))
+        .ifPresent(names -> RoleGrantsSql.grant(dataSource, names));
     return this;
   }
 

@@ -13,7 +13,7 @@ final class Migration {
 
   private Migration() {}
 
-  static void run(DataSource owner, MigrationHistory history) {
+  static void run(DataSource owner, MigrationHistorySql history) {
     try {
       Flyway.configure()
           .dataSource(owner)
@@ -25,7 +25,7 @@ final class Migration {
           .table(history.table())
           // The table may also list the application's migrations, with higher versions.
           .ignoreMigrationPatterns("*:missing", "*:future")
-          .outOfOrder(!history.equals(MigrationHistory.DEFAULT))
+          .outOfOrder(!history.equals(MigrationHistorySql.DEFAULT))
           .load()
           .migrate();
     } catch (NoClassDefFoundError e) {

@@ -94,7 +94,7 @@ final class LateSql {
                     .eq(inline(PermitState.applied.getLiteral()))
                     .and(
                         coalesce(PERMIT.CODE, inline(""))
-                            .eq(inline(TransitionRules.SUCCEEDED_AFTER_DEADLINE))));
+                            .eq(inline(TransitionRulesSql.SUCCEEDED_AFTER_DEADLINE))));
     Condition isCleared =
         PERMIT
             .STATE

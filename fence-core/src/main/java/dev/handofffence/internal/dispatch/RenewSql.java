@@ -29,7 +29,8 @@ import org.jooq.impl.SQLDataType;
  */
 final class RenewSql {
 
-  static final LeaseBatch<Claim> CLAIMS = new LeaseBatch<>("claim", claim -> claim, List.of());
+  static final LeaseBatchSql<Claim> CLAIMS =
+      new LeaseBatchSql<>("claim", claim -> claim, List.of());
   static final Field<Double> REMAINING_SECONDS = named("remaining_seconds", SQLDataType.DOUBLE);
   static final Field<Boolean> CANCEL_REQUESTED = named("cancel_requested", SQLDataType.BOOLEAN);
 
@@ -98,6 +99,6 @@ final class RenewSql {
   }
 
   private static Condition isLive() {
-    return CLAIMS.matches(ROW, LeaseBatch.isOwned(ROW).and(ROW.LEASE_EXPIRES_AT.gt(NOW)));
+    return CLAIMS.matches(ROW, LeaseBatchSql.isOwned(ROW).and(ROW.LEASE_EXPIRES_AT.gt(NOW)));
   }
 }

@@ -54,16 +54,17 @@ final class SettleSql {
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
       ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, AttemptOutcome::result);
 
-  static final LeaseBatch<AttemptOutcome> OUTCOMES =
-      new LeaseBatch<>(BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT));
-  static final LeaseBatch<LostLease> LOST = new LeaseBatch<>(BATCH, lease -> lease, List.of());
+  static final LeaseBatchSql<AttemptOutcome> OUTCOMES =
+      new LeaseBatchSql<>(BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT));
+  static final LeaseBatchSql<LostLease> LOST =
+      new LeaseBatchSql<>(BATCH, lease -> lease, List.of());
 
   private static final Dispatch ROW = DISPATCH.as("r");
   private static final Field<Instant> CLOCK = SessionSettings.clock();
 
   private static final Condition IS_READY = ROW.STATE.eq(inline(DispatchState.ready));
   private static final Condition IS_LEASED = ROW.STATE.eq(inline(DispatchState.leased));
-  private static final Condition IS_OWNED = LeaseBatch.isOwned(ROW);
+  private static final Condition IS_OWNED = LeaseBatchSql.isOwned(ROW);
   private static final Condition IS_OVERDUE =
       IS_LEASED
           .and(ROW.LEASE_EXPIRES_AT.le(CLOCK))
@@ -81,14 +82,14 @@ final class SettleSql {
   private SettleSql() {}
 
   private static Statement settle(
-      LeaseBatch<?> batch, List<Field<?>> outcome, Condition filter, boolean skipLocked) {
+      LeaseBatchSql<?> batch, List<Field<?>> outcome, Condition filter, boolean skipLocked) {
     CommonTableExpression<?> work = lockWork(batch, skipLocked);
     TransitionSql transition =
         new TransitionSql(lockDispatch(work, outcome, batch.matches(ROW, filter), skipLocked));
     return Statement.ofRows(
         with(work)
             .with(transition.ctes())
-            .with(settlePermits(new TransitionRow(transition.output())))
+            .with(settlePermits(new TransitionRowSql(transition.output())))
             .select(
                 transition.output(TransitionSql.ORDINALITY), transition.output(TransitionSql.NEXT))
             .from(transition.output()));
@@ -110,7 +111,7 @@ final class SettleSql {
         inline(null, PERMIT.RESULT).as(TransitionSql.RESULT));
   }
 
-  private static CommonTableExpression<?> lockWork(LeaseBatch<?> batch, boolean skipLocked) {
+  private static CommonTableExpression<?> lockWork(LeaseBatchSql<?> batch, boolean skipLocked) {
     Work w = WORK.as("w");
     Table<?> ordered =
         select(batch.rows.fields())
@@ -154,11 +155,11 @@ final class SettleSql {
                 .where(allWorkLocked));
   }
 
-  private static CommonTableExpression<?> settlePermits(TransitionRow job) {
+  private static CommonTableExpression<?> settlePermits(TransitionRowSql job) {
     return name("settled")
         .as(
             update(PERMIT)
-                .set(PERMIT.STATE, TransitionRules.permitState(job))
+                .set(PERMIT.STATE, TransitionRulesSql.permitState(job))
                 .set(PERMIT.SETTLED_AT, job.get(TransitionSql.NOW))
                 .set(PERMIT.CODE, job.get(TransitionSql.CODE))
                 .set(PERMIT.RESULT, job.get(TransitionSql.RESULT))

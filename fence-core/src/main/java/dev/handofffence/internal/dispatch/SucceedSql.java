@@ -36,8 +36,8 @@ final class SucceedSql {
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
       ArrayColumn.of("success", "result", SQLDataType.BLOB, AttemptOutcome::result);
 
-  static final LeaseBatch<AttemptOutcome> SUCCESSES =
-      new LeaseBatch<>("success", AttemptOutcome::claim, List.of(RESULT));
+  static final LeaseBatchSql<AttemptOutcome> SUCCESSES =
+      new LeaseBatchSql<>("success", AttemptOutcome::claim, List.of(RESULT));
 
   private static final Field<Long> ORDINALITY = SUCCESSES.rows.ordinality();
   private static final CommonTableExpression<?> DELETED = deleteDispatch();
@@ -53,7 +53,7 @@ final class SucceedSql {
     Table<?> row =
         select(r.SCOPE_KEY, r.WORK_ID)
             .from(r)
-            .where(SUCCESSES.matches(r, LeaseBatch.isOwned(r)))
+            .where(SUCCESSES.matches(r, LeaseBatchSql.isOwned(r)))
             .and(isNotTrue(r.DEADLINE_AT.le(SessionSettings.clock())))
             .forUpdate()
             .skipLocked()

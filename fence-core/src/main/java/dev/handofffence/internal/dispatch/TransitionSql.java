@@ -29,7 +29,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Builds the CTEs that apply {@link TransitionRules} to locked jobs and write the results.
+ * Builds the CTEs that apply {@link TransitionRulesSql} to locked jobs and write the results.
  *
  * <pre>
  * input      supplied by the caller: the locked rows and the cause of the transition
@@ -41,7 +41,7 @@ import org.jooq.impl.SQLDataType;
  * output     updated and deleted together; drives the writes to work, work_event and permit
  * </pre>
  *
- * <p>To add a rule, write it in {@link TransitionRules}. If it needs another stored column, add
+ * <p>To add a rule, write it in {@link TransitionRulesSql}. If it needs another stored column, add
  * that to {@link #DISPATCH_COLUMNS} or {@link #CONTRACT_COLUMNS}. If several rules share a computed
  * value, add it to a stage in the constructor. A rule can read the columns of all earlier stages.
  */
@@ -110,7 +110,7 @@ public final class TransitionSql {
   static final String CANCELED = "canceled";
 
   private final List<CommonTableExpression<?>> ctes;
-  private final TransitionRow output;
+  private final TransitionRowSql output;
 
   /**
    * Builds a transition. The caller locks the work rows, then the dispatch rows, and updates the
@@ -119,17 +119,18 @@ public final class TransitionSql {
    * @param input a materialized CTE with all input columns and {@code work.enqueued_at}
    */
   public TransitionSql(CommonTableExpression<?> input) {
-    TransitionRow facts = facts(new TransitionRow(input));
-    TransitionRow evaluated =
+    TransitionRowSql facts = facts(new TransitionRowSql(input));
+    TransitionRowSql evaluated =
         facts.extend(
             "evaluated",
-            field(TransitionRules.ambiguous(facts)).as(AMBIGUOUS),
-            TransitionRules.retryAt(facts).as(RETRY_AT));
-    TransitionRow decided = evaluated.extend("decided", TransitionRules.next(evaluated).as(NEXT));
+            field(TransitionRulesSql.ambiguous(facts)).as(AMBIGUOUS),
+            TransitionRulesSql.retryAt(facts).as(RETRY_AT));
+    TransitionRowSql decided =
+        evaluated.extend("decided", TransitionRulesSql.next(evaluated).as(NEXT));
     CommonTableExpression<?> updated = updateDispatch(decided);
     CommonTableExpression<?> deleted = deleteDispatch(decided);
     output =
-        new TransitionRow(
+        new TransitionRowSql(
             name("output")
                 .asMaterialized(
                     select(updated.asterisk())
@@ -167,7 +168,7 @@ public final class TransitionSql {
     return output.get(column);
   }
 
-  private static TransitionRow facts(TransitionRow job) {
+  private static TransitionRowSql facts(TransitionRowSql job) {
     Table<?> contract =
         select(CONTRACT_COLUMNS)
             .from(CONTRACT)
@@ -175,19 +176,19 @@ public final class TransitionSql {
             .offset(inline(0)) // forces one index lookup per row
             .asTable("contract");
     Field<Integer> maxAttempts = column(contract, CONTRACT.MAX_ATTEMPTS);
-    return new TransitionRow(
+    return new TransitionRowSql(
         name("facts")
             .asMaterialized(
                 select(
                         job.cte().asterisk(),
                         contract.asterisk(),
-                        field(TransitionRules.outcomeUnknown(job)).as(OUTCOME_UNKNOWN),
-                        TransitionRules.attemptsUsed(job, maxAttempts).as(ATTEMPTS_USED))
+                        field(TransitionRulesSql.outcomeUnknown(job)).as(OUTCOME_UNKNOWN),
+                        TransitionRulesSql.attemptsUsed(job, maxAttempts).as(ATTEMPTS_USED))
                     .from(job.cte(), lateral(contract))));
   }
 
-  private static CommonTableExpression<?> updateDispatch(TransitionRow job) {
-    Condition ready = TransitionRules.becomesReady(job);
+  private static CommonTableExpression<?> updateDispatch(TransitionRowSql job) {
+    Condition ready = TransitionRulesSql.becomesReady(job);
     Field<DispatchState> state =
         when(ready, inline(DispatchState.ready)).otherwise(inline(DispatchState.suspended));
     Field<SuspendReason> reason =
@@ -199,14 +200,14 @@ public final class TransitionSql {
             update(DISPATCH)
                 .set(DISPATCH.STATE, state)
                 .set(DISPATCH.REASON, reason)
-                .set(DISPATCH.DUE_AT, TransitionRules.dueAt(job))
-                .set(DISPATCH.RECONCILE_AT, TransitionRules.reconcileAt(job))
+                .set(DISPATCH.DUE_AT, TransitionRulesSql.dueAt(job))
+                .set(DISPATCH.RECONCILE_AT, TransitionRulesSql.reconcileAt(job))
                 .set(DISPATCH.RECONCILE_COUNT, reconcileCount)
                 .set(DISPATCH.EPOCH_NO, job.get(DISPATCH.EPOCH_NO))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .set(DISPATCH.ATTEMPT, job.get(ATTEMPTS_USED))
-                .set(DISPATCH.LOST_LEASE_COUNT, TransitionRules.lostLeaseCount(job))
-                .set(DISPATCH.DECODE_FAILURE_COUNT, TransitionRules.decodeFailureCount(job))
+                .set(DISPATCH.LOST_LEASE_COUNT, TransitionRulesSql.lostLeaseCount(job))
+                .set(DISPATCH.DECODE_FAILURE_COUNT, TransitionRulesSql.decodeFailureCount(job))
                 .set(DISPATCH.AMBIGUOUS, job.get(AMBIGUOUS))
                 .set(DISPATCH.CANCEL_REQUESTED_AT, job.get(DISPATCH.CANCEL_REQUESTED_AT))
                 .set(DISPATCH.START_DEADLINE_AT, job.get(DISPATCH.START_DEADLINE_AT))
@@ -215,27 +216,27 @@ public final class TransitionSql {
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
                 .from(job.cte())
                 .where(isDispatchRowOf(job))
-                .andNot(TransitionRules.finishes(job))
+                .andNot(TransitionRulesSql.finishes(job))
                 .returning(outputColumns(job)));
   }
 
-  private static CommonTableExpression<?> deleteDispatch(TransitionRow job) {
+  private static CommonTableExpression<?> deleteDispatch(TransitionRowSql job) {
     return name("deleted")
         .as(
             deleteFrom(DISPATCH)
                 .using(job.cte())
                 .where(isDispatchRowOf(job))
-                .and(TransitionRules.finishes(job))
+                .and(TransitionRulesSql.finishes(job))
                 .returning(outputColumns(job)));
   }
 
   /** Joins by key: if a row changed before it was locked, its new ctid is not in our snapshot. */
-  private static Condition isDispatchRowOf(TransitionRow job) {
+  private static Condition isDispatchRowOf(TransitionRowSql job) {
     return isScope(DISPATCH.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY))
         .and(DISPATCH.WORK_ID.eq(job.get(DISPATCH.WORK_ID)));
   }
 
-  private static List<Field<?>> outputColumns(TransitionRow job) {
+  private static List<Field<?>> outputColumns(TransitionRowSql job) {
     return List.of(
         DISPATCH.SCOPE_KEY,
         DISPATCH.WORK_ID,
@@ -245,7 +246,7 @@ public final class TransitionSql {
         job.get(DISPATCH.STATE), // before the transition
         job.get(ORDINALITY),
         job.get(EXIT),
-        TransitionRules.code(job).as(CODE),
+        TransitionRulesSql.code(job).as(CODE),
         job.get(RESULT),
         job.get(NOW),
         job.get(OUTCOME_UNKNOWN),
@@ -253,7 +254,7 @@ public final class TransitionSql {
   }
 
   /** Records failures and cancellations. A success is recorded only in its permit. */
-  private static CommonTableExpression<?> finishWork(TransitionRow job) {
+  private static CommonTableExpression<?> finishWork(TransitionRowSql job) {
     return name("finished")
         .as(
             update(WORK)
@@ -270,7 +271,7 @@ public final class TransitionSql {
   }
 
   /** Records suspensions that follow an attempt. A decision writes its own audit event. */
-  private static CommonTableExpression<?> recordSuspension(TransitionRow job) {
+  private static CommonTableExpression<?> recordSuspension(TransitionRowSql job) {
     return name("suspension_event")
         .as(
             insertInto(
@@ -293,8 +294,8 @@ public final class TransitionSql {
                             job.get(NEXT))
                         .from(job.cte())
                         .where(job.causedBy(Exit.values()))
-                        .andNot(TransitionRules.finishes(job))
-                        .andNot(TransitionRules.becomesReady(job)))
+                        .andNot(TransitionRulesSql.finishes(job))
+                        .andNot(TransitionRulesSql.becomesReady(job)))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

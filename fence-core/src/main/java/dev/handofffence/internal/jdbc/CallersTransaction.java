@@ -6,7 +6,6 @@ import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jooq.Configuration;
 import org.jooq.ConnectionProvider;
 
@@ -16,15 +15,6 @@ public final class CallersTransaction {
   private CallersTransaction() {}
 
   /** Runs a function with the connection of a jOOQ transaction. */
-  public static <T> T with(Configuration transaction, Function<Connection, T> use) {
-    try {
-      return use(transaction, use::apply);
-    } catch (SQLException e) {
-      throw new IllegalStateException("Unexpected checked exception", e);
-    }
-  }
-
-  /** Like {@link #with}, for a function that throws {@link SQLException}. */
   public static <T> T use(Configuration transaction, SqlFunction<T> use) throws SQLException {
     ConnectionProvider provider = transaction.connectionProvider();
     Connection connection = provider.acquire();

@@ -28,11 +28,6 @@ public final class UnusableStoreException extends RuntimeException {
     return problem;
   }
 
-  /** Returns the code and detail for logging. */
-  public String describe() {
-    return detail == null ? problem.code() : problem.code() + ", " + detail;
-  }
-
   public Optional<String> detail() {
     return Optional.ofNullable(detail);
   }

@@ -37,10 +37,6 @@ public final class Binds {
     return put(nameOf(parameter), values);
   }
 
-  public Binds set(Param<Integer[]> parameter, int[] values) {
-    return put(nameOf(parameter), values);
-  }
-
   private Binds put(String name, @Nullable Object value) {
     int index = indexOf(name);
     if (index == -1) {

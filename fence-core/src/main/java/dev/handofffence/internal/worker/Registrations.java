@@ -37,10 +37,6 @@ final class Registrations {
     return byKey.get(new Key(name, version));
   }
 
-  boolean isEmpty() {
-    return byKey.isEmpty();
-  }
-
   boolean hasReconcilers() {
     return !reconciled.isEmpty();
   }

@@ -31,7 +31,10 @@ class ConnectionModesTest {
       assertThatThrownBy(() -> host.inOneRoundTrip(connection -> connection))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
-              e -> assertThat(e.describe()).contains("DUR101", named));
+              e -> {
+                assertThat(e.problem().code()).isEqualTo("DUR101");
+                assertThat(e.detail().orElseThrow()).contains(named);
+              });
     }
     assertThatThrownBy(
             () ->

@@ -158,7 +158,7 @@ class CommandLeaseTest {
   }
 
   private static Cancellation cancellation() {
-    return fixture.store.cancellation();
+    return new Cancellation(fixture.store.identity(), fixture.store.database.runtime());
   }
 
   private Problem refusalOf(StoreIdentity identity, UUID work) {

@@ -25,7 +25,7 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /** Runs {@code db/roles/grant-roles.sql}, passing the role names as transaction-local settings. */
-final class RoleGrants {
+final class RoleGrantsSql {
   private static final String OPERATION = "Granting the roles (nothing was changed)";
   private static final String RESOURCE = "/durable/roles/grant-roles.sql";
   private static final Param<String> DISPATCHER = param("dispatcher", SQLDataType.VARCHAR);
@@ -45,7 +45,7 @@ final class RoleGrants {
               SessionSettings.setLocally("durable.retention_role", RETENTION),
               SessionSettings.setLocally("durable.viewer_role", VIEWER)));
 
-  private RoleGrants() {}
+  private RoleGrantsSql() {}
 
   /** Returns the roles of the previous deployment; empty for a single-role store. */
   static Optional<DatabaseRoles> currentRoles(DataSource owner) {
@@ -95,7 +95,7 @@ final class RoleGrants {
   }
 
   private static String readScript() {
-    try (InputStream script = RoleGrants.class.getResourceAsStream(RESOURCE)) {
+    try (InputStream script = RoleGrantsSql.class.getResourceAsStream(RESOURCE)) {
       if (script == null) {
         throw new IllegalStateException("Missing class path resource " + RESOURCE);
       }

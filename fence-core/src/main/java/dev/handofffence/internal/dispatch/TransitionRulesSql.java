@@ -40,7 +40,7 @@ import org.jooq.impl.SQLDataType;
  * The state transition rules of protocol sections 5 and 7, as one SQL expression per method. {@link
  * TransitionSql} evaluates them and writes the results.
  */
-final class TransitionRules {
+final class TransitionRulesSql {
 
   /** The code of a success that was reported after the deadline and needs an operator decision. */
   static final String SUCCEEDED_AFTER_DEADLINE = "succeeded_after_deadline";
@@ -55,10 +55,10 @@ final class TransitionRules {
   /** Prevents overflow: 2^40 times the minimum delay (1 ms) exceeds the maximum (366 days). */
   private static final int MAX_EXPONENT = 40;
 
-  private TransitionRules() {}
+  private TransitionRulesSql() {}
 
   /** The transition table. The first matching line gives the next state or suspension reason. */
-  static Field<String> next(TransitionRow job) {
+  static Field<String> next(TransitionRowSql job) {
     Condition canceled = job.get(DISPATCH.CANCEL_REQUESTED_AT).isNotNull();
     Condition ambiguous = job.is(AMBIGUOUS);
     Condition reconciled = job.hasSafety(ProviderSafety.reconcile_before_retry);
@@ -85,13 +85,13 @@ final class TransitionRules {
     return inline(reason.getLiteral());
   }
 
-  private static Condition undecodable(TransitionRow job) {
+  private static Condition undecodable(TransitionRowSql job) {
     return job.causedBy(Exit.UNAVAILABLE)
         .and(job.get(DISPATCH.DECODE_FAILURE_COUNT).ge(inline((short) (MAX_DECODE_FAILURES - 1))));
   }
 
   /** Does not match if a fixed schedule is exhausted, because the retry time is then null. */
-  private static Condition withinRetryLimits(TransitionRow job) {
+  private static Condition withinRetryLimits(TransitionRowSql job) {
     Field<Instant> deadline =
         least(job.get(DISPATCH.DEADLINE_AT), job.get(DISPATCH.START_DEADLINE_AT));
     return job.get(ATTEMPTS_USED)
@@ -100,7 +100,7 @@ final class TransitionRules {
   }
 
   /** Whether the current attempt reported neither "no effect" nor a success before the deadline. */
-  static Condition outcomeUnknown(TransitionRow job) {
+  static Condition outcomeUnknown(TransitionRowSql job) {
     Condition noEffect =
         job.causedBy(
             Exit.RETRY, Exit.NO_EFFECT, Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
@@ -110,14 +110,14 @@ final class TransitionRules {
   }
 
   /** Whether this or an earlier attempt may have had an effect. Only a decision clears the flag. */
-  static Condition ambiguous(TransitionRow job) {
+  static Condition ambiguous(TransitionRowSql job) {
     return job.causedBy(Decision.NOT_APPLIED)
         .not()
         .and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
   }
 
   /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
-  static Field<Integer> attemptsUsed(TransitionRow job, Field<Integer> maxAttempts) {
+  static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
     Condition neverStarted = job.causedBy(Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
     return when(neverStarted.or(freeLostLease(job)), attempt.minus(inline(1)))
@@ -125,13 +125,13 @@ final class TransitionRules {
         .otherwise(attempt);
   }
 
-  private static Condition freeLostLease(TransitionRow job) {
+  private static Condition freeLostLease(TransitionRowSql job) {
     return job.causedBy(Exit.LOST)
         .and(job.get(DISPATCH.LOST_LEASE_COUNT).lt(inline(MAX_FREE_LOST_LEASES)));
   }
 
   /** The time of the next attempt, if there is to be one. */
-  static Field<Instant> retryAt(TransitionRow job) {
+  static Field<Instant> retryAt(TransitionRowSql job) {
     Field<Instant> now = job.get(NOW);
     Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN, Exit.SUCCEEDED);
     return when(attempted.and(job.get(CONTRACT.ATTEMPT_OFFSETS).isNotNull()), nextScheduled(job))
@@ -142,7 +142,7 @@ final class TransitionRules {
   }
 
   /** The first unused future entry of a fixed schedule. Missed entries are skipped. */
-  private static Field<Instant> nextScheduled(TransitionRow job) {
+  private static Field<Instant> nextScheduled(TransitionRowSql job) {
     return field(
         "(select min({0} + make_interval(secs => slot.micros / 1e6)) from unnest({1}) with"
             + " ordinality as slot (micros, number) where slot.number > {2} and {0} +"
@@ -154,14 +154,14 @@ final class TransitionRules {
         job.get(NOW));
   }
 
-  private static Field<Double> backoff(TransitionRow job) {
+  private static Field<Double> backoff(TransitionRowSql job) {
     return least(
         Times.seconds(job.get(CONTRACT.RETRY_MAXIMUM)),
         Times.seconds(job.get(CONTRACT.RETRY_INITIAL))
             .times(powerOfTwo(job.get(DISPATCH.ATTEMPT).minus(inline(1)))));
   }
 
-  private static Field<Double> decodeBackoff(TransitionRow job) {
+  private static Field<Double> decodeBackoff(TransitionRowSql job) {
     return least(
         inline(MAX_DECODE_BACKOFF_SECONDS), powerOfTwo(job.get(DISPATCH.DECODE_FAILURE_COUNT)));
   }
@@ -174,16 +174,16 @@ final class TransitionRules {
         least(greatest(exponent.cast(SQLDataType.INTEGER), inline(0)), inline(MAX_EXPONENT)));
   }
 
-  static Condition becomesReady(TransitionRow job) {
+  static Condition becomesReady(TransitionRowSql job) {
     return job.get(NEXT).eq(inline(READY));
   }
 
-  static Condition finishes(TransitionRow job) {
+  static Condition finishes(TransitionRowSql job) {
     return job.get(NEXT).in(inline(SUCCEEDED), inline(FAILED), inline(CANCELED));
   }
 
   /** A released job keeps its queue position. For a suspended job, this is the suspension time. */
-  static Field<Instant> dueAt(TransitionRow job) {
+  static Field<Instant> dueAt(TransitionRowSql job) {
     Condition ready = becomesReady(job);
     Condition released = job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED).and(ready);
     Condition staysSuspended = job.was(DispatchState.suspended).andNot(ready);
@@ -193,7 +193,7 @@ final class TransitionRules {
   }
 
   /** Delays reconciliation by at least one lease, so that a request in flight can arrive first. */
-  static Field<Instant> reconcileAt(TransitionRow job) {
+  static Field<Instant> reconcileAt(TransitionRowSql job) {
     Field<Duration> delay =
         greatest(job.get(CONTRACT.RETRY_INITIAL), job.get(CONTRACT.LEASE_DURATION));
     return when(
@@ -203,20 +203,20 @@ final class TransitionRules {
         DSL.coalesce(job.get(DISPATCH.RECONCILE_AT), Times.plus(job.get(NOW), delay)));
   }
 
-  static Field<Short> lostLeaseCount(TransitionRow job) {
+  static Field<Short> lostLeaseCount(TransitionRowSql job) {
     Field<Short> count = job.get(DISPATCH.LOST_LEASE_COUNT);
     return when(freeLostLease(job), count.plus(inline((short) 1))).otherwise(count);
   }
 
   /** Counts consecutive failures only. */
-  static Field<Short> decodeFailureCount(TransitionRow job) {
+  static Field<Short> decodeFailureCount(TransitionRowSql job) {
     Field<Short> count = job.get(DISPATCH.DECODE_FAILURE_COUNT);
     return when(job.causedBy(Exit.UNAVAILABLE), count.plus(inline((short) 1)))
         .otherwise(inline((short) 0));
   }
 
   /** The code that is recorded in the history. */
-  static Field<String> code(TransitionRow job) {
+  static Field<String> code(TransitionRowSql job) {
     return when(
             job.causedBy(Exit.SUCCEEDED).and(job.is(OUTCOME_UNKNOWN)),
             inline(SUCCEEDED_AFTER_DEADLINE))
@@ -224,7 +224,7 @@ final class TransitionRules {
   }
 
   /** The new state of the current attempt's permit. */
-  static Field<PermitState> permitState(TransitionRow job) {
+  static Field<PermitState> permitState(TransitionRowSql job) {
     return when(job.get(NEXT).eq(inline(SUCCEEDED)), inline(PermitState.applied))
         .when(job.is(OUTCOME_UNKNOWN), inline(PermitState.unresolved))
         .otherwise(inline(PermitState.no_effect));

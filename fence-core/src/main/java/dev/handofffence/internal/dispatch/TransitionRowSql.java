@@ -16,7 +16,7 @@ import org.jooq.Condition;
 import org.jooq.Field;
 
 /** One job in a CTE of a transition. Each column is checked when the statement is built. */
-record TransitionRow(CommonTableExpression<?> cte) {
+record TransitionRowSql(CommonTableExpression<?> cte) {
 
   <T> Field<T> get(Field<T> column) {
     return column(cte, column);
@@ -41,8 +41,8 @@ record TransitionRow(CommonTableExpression<?> cte) {
   }
 
   /** Returns a CTE that adds computed columns to this one. Each is evaluated once per job. */
-  TransitionRow extend(String name, Field<?>... columns) {
-    return new TransitionRow(
+  TransitionRowSql extend(String name, Field<?>... columns) {
+    return new TransitionRowSql(
         name(name).asMaterialized(select(cte.asterisk()).select(columns).from(cte)));
   }
 }

@@ -16,9 +16,10 @@ import javax.sql.DataSource;
 import org.jooq.Field;
 
 /** The Flyway history table that records the library's migrations. */
-record MigrationHistory(String schema, String table) {
+record MigrationHistorySql(String schema, String table) {
 
-  static final MigrationHistory DEFAULT = new MigrationHistory("durable", "durable_schema_history");
+  static final MigrationHistorySql DEFAULT =
+      new MigrationHistorySql("durable", "durable_schema_history");
 
   /** The description that Flyway derives from the file name of V1. */
   private static final String FIRST_MIGRATION = "handoff fence store";
@@ -53,17 +54,18 @@ record MigrationHistory(String schema, String table) {
    * Returns the table to migrate with; empty for a store that was created without one, for example
    * from renumbered copies of the scripts.
    */
-  static Optional<MigrationHistory> find(DataSource owner) {
-    return OwnerConnection.with(owner, "Finding the Flyway history table", MigrationHistory::find);
+  static Optional<MigrationHistorySql> find(DataSource owner) {
+    return OwnerConnection.with(
+        owner, "Finding the Flyway history table", MigrationHistorySql::find);
   }
 
-  private static Optional<MigrationHistory> find(Connection connection) throws SQLException {
+  private static Optional<MigrationHistorySql> find(Connection connection) throws SQLException {
     // Read first: a concurrent deployment creates its history table before the store.
     boolean storeExists = CatalogSql.columns(connection).contains("store.store_id");
-    List<MigrationHistory> candidates =
+    List<MigrationHistorySql> candidates =
         RoundTrip.query(connection, CANDIDATES)
-            .map(row -> new MigrationHistory(row.get(SCHEMA), row.get(TABLE)));
-    for (MigrationHistory candidate : candidates) {
+            .map(row -> new MigrationHistorySql(row.get(SCHEMA), row.get(TABLE)));
+    for (MigrationHistorySql candidate : candidates) {
       if (candidate.listsFirstMigration(connection)) {
         return Optional.of(candidate);
       }

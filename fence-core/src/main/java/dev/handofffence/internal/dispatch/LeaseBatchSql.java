@@ -17,14 +17,14 @@ import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /** A batch of leases passed to a statement: their keys, followed by any additional columns. */
-final class LeaseBatch<S> {
+final class LeaseBatchSql<S> {
 
   final Field<Long> scopeKey;
   final Field<UUID> workId;
   final Field<Integer> generation;
   final ArrayTable<S> rows;
 
-  LeaseBatch(String alias, Function<S, LeaseKey> key, List<ArrayColumn<S, ?>> additional) {
+  LeaseBatchSql(String alias, Function<S, LeaseKey> key, List<ArrayColumn<S, ?>> additional) {
     ArrayColumn<S, Long> scopes =
         ArrayColumn.of(alias, "scope_key", SQLDataType.BIGINT, key.andThen(LeaseKey::scopeKey));
     ArrayColumn<S, UUID> ids =
