@@ -179,9 +179,9 @@ final class Library implements AutoCloseable {
     store.makeDue(work.id);
     long contract =
         Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
-    Partition lane = new Partition(contract, work.scopeKey(), (short) 4);
+    Partition partition = new Partition(contract, work.scopeKey(), (short) 4);
     List<ClaimedWork> claimed =
-        leases.claim(runtime, List.of(new PartitionCursor(lane, PartitionCursor.FIRST)), 5, 5);
+        leases.claim(runtime, List.of(new PartitionCursor(partition, PartitionCursor.FIRST)), 5, 5);
     if (claimed.isEmpty()) {
       return Action.NOTHING;
     }

@@ -53,7 +53,7 @@ public final class FenceContender implements Contender, Seedable {
     return FenceSeed.PENDING_OF_ONE;
   }
 
-  /** A Work has a dispatch row until it has ended. */
+  /** A job has a dispatch row until it has ended. */
   @Override
   public String unfinishedQuery() {
     return "SELECT EXISTS (SELECT FROM durable.dispatch)";

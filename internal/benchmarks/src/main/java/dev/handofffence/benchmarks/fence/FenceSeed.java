@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** Rows as the library leaves them, of Works that have ended or wait. */
 final class FenceSeed {
 
-  /** Ids in the order of acceptance, older than any that the library makes now. */
+  /** IDs in enqueue order, older than any that the library makes now. */
   private static final String ID = "('01900000-0000-7000-8000-' || lpad(to_hex(n), 12, '0'))::uuid";
 
   private static final String TENANTS = "'tenant-' || n % {scopes}";

@@ -16,7 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One Work whose executor runs until this is closed, so that its fence stays bound. A worker alone
+ * One job whose executor runs until this is closed, so that its fence stays bound. A worker alone
  * can bind a fence; but while the executor runs, any thread may call it.
  */
 public final class LiveInvocation implements AutoCloseable {
@@ -40,7 +40,7 @@ public final class LiveInvocation implements AutoCloseable {
     this.running = new Thread(() -> worker.runOnce(1, Duration.ofMinutes(1)), "live-invocation");
   }
 
-  /** Accepts a Work and returns while its executor runs. */
+  /** Enqueues a job and returns while its executor runs. */
   public static LiveInvocation open(Database database) throws Exception {
     LiveInvocation invocation = new LiveInvocation(database);
     invocation.running.start();

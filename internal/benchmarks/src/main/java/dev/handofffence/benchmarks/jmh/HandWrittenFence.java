@@ -111,7 +111,7 @@ final class HandWrittenFence implements AutoCloseable {
     binds.put("priorMark", "");
   }
 
-  /** Prepares the statements for the claim of a Work that is permitted. */
+  /** Prepares the statements for the claim of a job that is permitted. */
   static HandWrittenFence of(Connection connection, Database superuser, UUID workId)
       throws SQLException {
     return new HandWrittenFence(connection, ClaimValues.read(superuser, workId));

@@ -63,7 +63,7 @@ final class Bodies implements JobBody {
     return List.copyOf(latencies);
   }
 
-  /** Waits until this number has run, and tells whether they did before the patience was over. */
+  /** Waits for this many jobs to run. Returns false on timeout. */
   boolean await(long jobs, long patienceNanos) {
     return await(count, jobs, patienceNanos);
   }

@@ -24,7 +24,7 @@ sealed interface Command {
    *
    * @param all whether the jobs are all there are, so that their durable end can be waited for
    * @param nanos how long to wait from the first body on; if they are all there are, this is only
-   *     patience
+   *     timeout
    */
   record Drain(int jobs, boolean all, long nanos) implements Command {}
 

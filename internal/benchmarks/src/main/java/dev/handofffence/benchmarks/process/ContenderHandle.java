@@ -98,8 +98,8 @@ public final class ContenderHandle implements AutoCloseable {
   /**
    * Runs this number of jobs, which are all there are, and returns after the workers are closed.
    */
-  public Answer.Drained drainAll(int jobs, Duration patience) {
-    return ask(new Command.Drain(jobs, true, patience.toNanos()), Answer.Drained.class);
+  public Answer.Drained drainAll(int jobs, Duration timeout) {
+    return ask(new Command.Drain(jobs, true, timeout.toNanos()), Answer.Drained.class);
   }
 
   /** Runs this number of more jobs, or as many as the time allows. */
@@ -117,8 +117,8 @@ public final class ContenderHandle implements AutoCloseable {
         Answer.Done.class);
   }
 
-  public Answer.PickedUp collect(int jobs, Duration patience) {
-    return ask(new Command.Collect(jobs, patience.toNanos()), Answer.PickedUp.class);
+  public Answer.PickedUp collect(int jobs, Duration timeout) {
+    return ask(new Command.Collect(jobs, timeout.toNanos()), Answer.PickedUp.class);
   }
 
   private <A extends Answer> A ask(Command command, Class<A> expected) {

@@ -192,7 +192,7 @@ sealed interface Fact {
       Duration attemptTimeout,
       boolean notifiesOnCompletion) {
 
-    /** Whether an effect with an unknown outcome may simply be repeated. */
+    /** Whether an effect with an ambiguous outcome may simply be repeated. */
     boolean isRepeatable() {
       return safety.equals("idempotent") || safety.equals("provider_keyed");
     }

@@ -69,7 +69,7 @@ final class HistoryBuilder {
         .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
   }
 
-  /** The job is suspended after an attempt with an unknown outcome. */
+  /** The job is suspended after an attempt with an ambiguous outcome. */
   static HistoryBuilder ambiguous(String safety) {
     return accepted(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
   }
