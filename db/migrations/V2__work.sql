@@ -113,6 +113,7 @@ CREATE TABLE durable.work
     revision        integer,
     final_state     durable.final_state,
     work_id         uuid        NOT NULL,
+    provider_key    uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
     fingerprint     bytea       NOT NULL,
     contract_name   text        COLLATE "C" NOT NULL,
     idempotency_key text        COLLATE "C" NOT NULL,
@@ -133,11 +134,16 @@ ALTER TABLE durable.work ALTER COLUMN scope_key SET (n_distinct = 1);
 
 COMMENT ON TABLE durable.work IS 'Enqueued jobs. The state of an unfinished job is in dispatch; success is recorded in permit.';
 COMMENT ON COLUMN durable.work.work_id IS
-    'Time-ordered, so that retention can use a range scan. Also the idempotency key sent to the provider.';
+    'Time-ordered, so that retention can use a range scan.';
+COMMENT ON COLUMN durable.work.provider_key IS
+    'The idempotency key sent to the provider. Derived from the store id, scope, contract name, key and fingerprint.';
 COMMENT ON COLUMN durable.work.final_state IS
     'Set when the job fails or is canceled, together with finished_at, revision, code and deadline_at.';
 COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
+
+-- Omits scope_key, so that the planner never considers this index for other lookups within a scope.
+CREATE INDEX work_provider_key_idx ON durable.work (provider_key);
 
 -- Finds failed and canceled jobs for operators and retention.
 CREATE INDEX work_final_state_idx ON durable.work (scope_key, work_id) WHERE final_state IS NOT NULL AND payload IS NOT NULL;

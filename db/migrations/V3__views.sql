@@ -29,7 +29,7 @@ FROM durable.scope;
 COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For operators.';
 
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.enqueued_at,
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
        CASE
            WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'
@@ -78,7 +78,7 @@ COMMENT ON VIEW durable.work_history IS
 
 -- Public SQL API: applications join their tables to this view, so its column names and state values are stable.
 CREATE VIEW durable.work_status WITH (security_invoker = true) AS
-SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, c.name AS contract, upper(s.state) AS state,
+SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key, c.name AS contract, upper(s.state) AS state,
        CASE
            WHEN s.state <> 'succeeded' THEN coalesce(s.code, s.reason,
                (SELECT p.code FROM durable.permit p WHERE p.scope_key = s.scope_key AND p.work_id = s.work_id AND p.code IS NOT NULL

@@ -13,16 +13,18 @@ import java.util.UUID;
  */
 public interface Work<P, R> {
 
-  /** {@return the job ID, which is also the {@link #providerKey}} */
+  /** {@return the job ID} */
   UUID id();
 
   /**
    * {@return the idempotency key to send to the provider; it is the same for every attempt,
    * including operator retries}
+   *
+   * <p>The key is derived from the store ID, scope, contract name, key and encoded payload. A
+   * request that is enqueued again after a failover or restore lost its job therefore gets the same
+   * provider key.
    */
-  default UUID providerKey() {
-    return id();
-  }
+  UUID providerKey();
 
   /** {@return the job's scope, usually a tenant} */
   String scope();

@@ -116,7 +116,7 @@ class ApiMisuseTest {
             Application.contract(ProviderSafety.PROVIDER_KEYED),
             work -> work.handOff(tx -> true).thenSend(application::send));
 
-    assertThat(application.sent).containsExactly(attempted.work());
+    assertThat(application.sent).containsExactly(application.providerKey(attempted.work()));
   }
 
   @ParameterizedTest
@@ -200,7 +200,7 @@ class ApiMisuseTest {
           .runOnce(1, Duration.ofMinutes(5));
     }
 
-    assertThat(application.sent).containsExactly(work, work);
+    assertThat(application.sent).hasSize(2).containsOnly(application.providerKey(work));
   }
 
   @Test

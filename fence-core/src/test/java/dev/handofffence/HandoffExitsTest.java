@@ -66,7 +66,7 @@ class HandoffExitsTest {
                         }));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.succeeded("sent"));
-    assertThat(application.sent).containsExactly(attempted.work());
+    assertThat(application.sent).containsExactly(application.providerKey(attempted.work()));
     assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
   }
 

@@ -75,7 +75,7 @@ class StoppedSendTest {
     assertThat(application.store.state(work)).isEqualTo("ready");
     worker(() -> true, given -> given.handOff(tx -> true).thenSend(application::send))
         .runOnce(1, Duration.ofMinutes(5));
-    assertThat(application.sent).containsExactly(work);
+    assertThat(application.sent).containsExactly(application.providerKey(work));
   }
 
   /** Simulates a second thread that starts a handoff after the first has committed. */

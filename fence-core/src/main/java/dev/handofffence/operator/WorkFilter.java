@@ -75,7 +75,7 @@ public final class WorkFilter {
   /**
    * Matches a single job.
    *
-   * @param workId the job ID
+   * @param workId the job ID or the provider key
    * @return a filter with only this condition
    */
   public static WorkFilter byId(UUID workId) {
@@ -108,7 +108,7 @@ public final class WorkFilter {
   /**
    * Matches a single job.
    *
-   * @param workId the job ID
+   * @param workId the job ID or the provider key
    * @return a copy with this condition
    */
   public WorkFilter withId(UUID workId) {

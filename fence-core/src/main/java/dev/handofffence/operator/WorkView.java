@@ -12,8 +12,11 @@ import java.util.UUID;
  */
 public interface WorkView {
 
-  /** {@return the job ID, which is also the provider key} */
+  /** {@return the job ID} */
   UUID workId();
+
+  /** {@return the idempotency key that is sent to the provider} */
+  UUID providerKey();
 
   /** {@return the scope of the job} */
   String scope();

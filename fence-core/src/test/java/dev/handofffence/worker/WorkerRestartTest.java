@@ -84,7 +84,7 @@ class WorkerRestartTest {
     assertThat(count("SELECT count(*) FROM app.ledger")).isEqualTo(JOBS);
     assertThat(
             count(
-                "SELECT count(*) FROM durable.work WHERE work_id::text NOT IN (SELECT operation FROM app.ledger)"))
+                "SELECT count(*) FROM durable.work WHERE provider_key::text NOT IN (SELECT operation FROM app.ledger)"))
         .as("jobs never handed off")
         .isZero();
     assertThat(

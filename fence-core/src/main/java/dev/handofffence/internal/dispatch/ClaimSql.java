@@ -86,7 +86,12 @@ final class ClaimSql {
 
   private static Statement claim() {
     Table<?> work =
-        select(WORK.PAYLOAD, WORK.FINGERPRINT, WORK.IDEMPOTENCY_KEY, WORK.HEADERS)
+        select(
+                WORK.PAYLOAD,
+                WORK.FINGERPRINT,
+                WORK.IDEMPOTENCY_KEY,
+                WORK.PROVIDER_KEY,
+                WORK.HEADERS)
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(leased(DISPATCH.SCOPE_KEY)))
             .and(WORK.WORK_ID.eq(leased(DISPATCH.WORK_ID)))
@@ -107,6 +112,7 @@ final class ClaimSql {
                 column(work, WORK.PAYLOAD),
                 column(work, WORK.FINGERPRINT),
                 column(work, WORK.IDEMPOTENCY_KEY),
+                column(work, WORK.PROVIDER_KEY),
                 column(work, WORK.HEADERS),
                 Times.secondsBetween(leased(DISPATCH.DUE_AT), leased(DISPATCH.LEASED_AT))
                     .as(WAIT_SECONDS))

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
 import java.util.Map;
+import java.util.UUID;
 
 /** A job that this worker may run, because its permit is committed. */
 public final class ClaimedWork {
@@ -13,10 +14,12 @@ public final class ClaimedWork {
   private final byte[] payload;
   private final byte[] fingerprint;
   private final String key;
+  private final UUID providerKey;
   private final Map<String, String> headers;
 
   ClaimedWork(
       Claim claim,
+      UUID providerKey,
       Partition partition,
       long dueAt,
       long waitedNanos,
@@ -33,6 +36,7 @@ public final class ClaimedWork {
     this.payload = payload;
     this.fingerprint = fingerprint;
     this.key = key;
+    this.providerKey = providerKey;
     this.headers = headers;
   }
 
@@ -70,6 +74,10 @@ public final class ClaimedWork {
   /** Returns the idempotency key. */
   public String key() {
     return key;
+  }
+
+  public UUID providerKey() {
+    return providerKey;
   }
 
   public Map<String, String> headers() {

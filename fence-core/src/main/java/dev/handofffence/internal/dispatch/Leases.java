@@ -116,6 +116,7 @@ public final class Leases {
             row.get(DISPATCH.LEASE_GENERATION),
             row.get(DISPATCH.ATTEMPT),
             owner),
+        row.get(WORK.PROVIDER_KEY),
         partition(cursors, row.get(DISPATCH.CONTRACT_KEY), scopeKey, row.get(DISPATCH.RANK)),
         PartitionCursor.dueAt(row.get(ClaimSql.DUE_SECONDS)),
         nanos(row.get(ClaimSql.WAIT_SECONDS)),

@@ -56,6 +56,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
    */
   public record Attempt(
       UUID workId,
+      UUID providerKey,
       Invocation invocation,
       TransactionRunner transactions,
       CancellationToken cancellation,
@@ -233,7 +234,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       if (isStopped()) { // a process pause or slow listener may have followed the commit
         return WorkExit.retryBeforeEffect("canceled");
       }
-      return WorkExit.succeeded(send.send(attempt.workId, value));
+      return WorkExit.succeeded(send.send(attempt.providerKey, value));
     } catch (Exception e) {
       return interrupted.get() ? ambiguous("timeout", e) : exitOf(e);
     } finally {

@@ -64,4 +64,8 @@ public final class AmbiguousWork {
   public long revision() {
     return row.get(DISPATCH.REVISION);
   }
+
+  public UUID providerKey() {
+    return row.get(WORK.PROVIDER_KEY);
+  }
 }

@@ -193,6 +193,7 @@ final class ReconciliationSql {
                 CONTRACT.PAYLOAD_FORMAT,
                 WORK.PAYLOAD,
                 WORK.IDEMPOTENCY_KEY,
+                WORK.PROVIDER_KEY,
                 WORK.HEADERS,
                 DISPATCH.ATTEMPT,
                 DISPATCH.REVISION));

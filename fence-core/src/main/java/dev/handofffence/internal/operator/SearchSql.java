@@ -104,7 +104,8 @@ final class SearchSql {
   private static final Map<Source, Statement> QUERIES =
       Map.of(
           Source.BY_KEY, query(jobs(WORK.IDEMPOTENCY_KEY.eq(KEY))),
-          Source.BY_ID, query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))),
+          Source.BY_ID,
+              query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey())),
           Source.UNFINISHED, query(unfinished(trueCondition())),
           Source.SUSPENDED, query(suspended()),
           Source.LEASED, query(leased()),
@@ -175,6 +176,14 @@ final class SearchSql {
 
   private static Select<Record2<Long, UUID>> jobs(Condition condition) {
     return ofEachScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
+  }
+
+  private static Select<Record2<Long, UUID>> byProviderKey() {
+    return select(WORK.SCOPE_KEY, WORK.WORK_ID)
+        .from(WORK)
+        .where(WORK.PROVIDER_KEY.eq(CommandPreambleSql.WORK_ID))
+        .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(any(SCOPE_KEYS))))
+        .and(Conditions.isTrue(WORK.WORK_ID.lt(BEFORE)));
   }
 
   private static Select<Record2<Long, UUID>> unfinished(Condition condition) {

@@ -11,6 +11,7 @@ import java.util.UUID;
 /** The implementation of {@link WorkView}. */
 record WorkSnapshot(
     UUID workId,
+    UUID providerKey,
     String scope,
     String key,
     String contractName,

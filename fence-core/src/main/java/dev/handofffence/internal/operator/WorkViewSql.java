@@ -48,6 +48,7 @@ final class WorkViewSql {
   static final List<Field<?>> COLUMNS =
       List.of(
           WORK_STATE.WORK_ID,
+          WORK_STATE.PROVIDER_KEY,
           SCOPE.SCOPE_ID,
           WORK_STATE.IDEMPOTENCY_KEY,
           CONTRACT.NAME,
@@ -92,6 +93,7 @@ final class WorkViewSql {
     boolean runs = state == WorkState.READY || state == WorkState.LEASED;
     return new WorkSnapshot(
         row.get(WORK_STATE.WORK_ID),
+        row.get(WORK_STATE.PROVIDER_KEY),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK_STATE.IDEMPOTENCY_KEY),
         row.get(CONTRACT.NAME),

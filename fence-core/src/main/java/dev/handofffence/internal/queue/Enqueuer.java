@@ -36,7 +36,7 @@ final class Enqueuer {
   Enqueuer(StoreIdentity store, DataSource runtime, int maxPayloadBytes, Duration maxBatchWait) {
     this.store = store;
     this.runtime = runtime;
-    this.encoder = new RequestEncoder(maxPayloadBytes);
+    this.encoder = new RequestEncoder(store.storeId(), maxPayloadBytes);
     this.batcher =
         new EnqueueBatcher(
             jobs -> autocommit(EnqueueSql.SHARED, jobs), this::sendSingle, maxBatchWait);

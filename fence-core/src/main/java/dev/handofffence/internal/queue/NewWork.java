@@ -9,6 +9,7 @@ record NewWork(
     String scope,
     WorkRequest<?, ?> request,
     UUID id,
+    UUID providerKey,
     long scopeKey,
     ContractRow contract,
     byte[] payload,

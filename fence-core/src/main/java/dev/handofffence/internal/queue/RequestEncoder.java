@@ -4,12 +4,14 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.TimeOrderedIds;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes requests and enforces the batch and payload size limits. */
@@ -17,13 +19,15 @@ final class RequestEncoder {
 
   private static final int MAX_REQUESTS = 1_000;
 
+  private final UUID storeId;
   private final int maxPayloadBytes;
   private final TimeOrderedIds ids = new TimeOrderedIds(InstantSource.system());
 
   /** Caches the last digest, because consecutive requests usually use the same contract. */
   private volatile @Nullable ContractRow recent;
 
-  RequestEncoder(int maxPayloadBytes) {
+  RequestEncoder(UUID storeId, int maxPayloadBytes) {
+    this.storeId = storeId;
     this.maxPayloadBytes = maxPayloadBytes;
   }
 
@@ -39,9 +43,18 @@ final class RequestEncoder {
                 .formatted(maxPayloadBytes, payload.length));
       }
       byte[] fingerprint = Fingerprint.of(request.contract().name(), payload);
+      UUID providerKey =
+          ProviderKey.of(storeId, scope, request.contract().name(), request.key(), fingerprint);
       jobs.add(
           new NewWork(
-              scope, request, ids.next(), scopeKey, contract(request), payload, fingerprint));
+              scope,
+              request,
+              ids.next(),
+              providerKey,
+              scopeKey,
+              contract(request),
+              payload,
+              fingerprint));
     }
     return jobs;
   }

@@ -31,6 +31,8 @@ final class RequestTable {
   static final int DEFAULT_RANK = MAX_PRIORITY - WorkRequest.DEFAULT_PRIORITY;
 
   static final ArrayColumn<NewWork, UUID> WORK_ID = column(WORK.WORK_ID, NewWork::id);
+  static final ArrayColumn<NewWork, UUID> PROVIDER_KEY =
+      column(WORK.PROVIDER_KEY, NewWork::providerKey);
   static final ArrayColumn<NewWork, Long> SCOPE_KEY = column(WORK.SCOPE_KEY, NewWork::scopeKey);
   static final ArrayColumn<NewWork, Long> CONTRACT_KEY =
       column(WORK.CONTRACT_KEY, work -> work.contract().key());
@@ -92,6 +94,7 @@ final class RequestTable {
               SCOPE_KEY,
               CONTRACT_KEY,
               FINGERPRINT,
+              PROVIDER_KEY,
               CONTRACT_NAME,
               IDEMPOTENCY_KEY,
               PAYLOAD,

@@ -120,7 +120,13 @@ public final class LookupSql {
             WORK_STATE.STATE,
             WORK_STATE.ATTEMPT,
             WORK_STATE.DUE_AT)
-        .select(CONTRACT.VERSION, CONTRACT.PAYLOAD_FORMAT, CONTRACT.RESULT_FORMAT, RESULT, CODE)
+        .select(
+            WORK.PROVIDER_KEY,
+            CONTRACT.VERSION,
+            CONTRACT.PAYLOAD_FORMAT,
+            CONTRACT.RESULT_FORMAT,
+            RESULT,
+            CODE)
         .from(WORK)
         .join(WORK_STATE)
         .on(WORK_STATE.SCOPE_KEY.eq(WORK.SCOPE_KEY))

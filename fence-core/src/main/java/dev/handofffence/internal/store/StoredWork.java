@@ -10,6 +10,7 @@ import java.util.UUID;
 /** A snapshot of a job, with its decoded payload and result. */
 public record StoredWork<P, R>(
     UUID id,
+    UUID providerKey,
     String scope,
     String key,
     P payload,

@@ -31,6 +31,7 @@ public final class WorkReader {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
     return new StoredWork<>(
         row.get(WORK_STATE.WORK_ID),
+        row.get(WORK.PROVIDER_KEY),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK.IDEMPOTENCY_KEY),
         payload(

@@ -87,6 +87,7 @@ final class ReconcilerCall {
   private <P, R> StoredWork<P, R> work(WorkContract<P, R> definition) {
     return new StoredWork<>(
         work.workId(),
+        work.providerKey(),
         work.scope(),
         work.key(),
         WorkReader.payload(

@@ -36,6 +36,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
     this.sending =
         new GuardedSend.Attempt(
             id(),
+            providerKey(),
             invocation,
             transactions,
             attempt.token(),
@@ -68,6 +69,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   @Override
   public UUID id() {
     return attempt.workId();
+  }
+
+  @Override
+  public UUID providerKey() {
+    return attempt.work().providerKey();
   }
 
   @Override

@@ -19,6 +19,15 @@ public final class ClaimedWorkFixture {
     Claim claim =
         new Claim(scope, partition.scopeKey(), UUID.randomUUID(), 1, 1, UUID.randomUUID());
     return new ClaimedWork(
-        claim, partition, dueAt, 0, lease.toNanos(), new byte[0], new byte[32], "key", Map.of());
+        claim,
+        UUID.randomUUID(),
+        partition,
+        dueAt,
+        0,
+        lease.toNanos(),
+        new byte[0],
+        new byte[32],
+        "key",
+        Map.of());
   }
 }

@@ -37,7 +37,7 @@ class EnqueueSqlTest {
           "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final RequestEncoder encoder = new RequestEncoder(1024);
+  private final RequestEncoder encoder = new RequestEncoder(UUID.randomUUID(), 1024);
 
   /** The epoch can be rotated between the diagnosis and the second insert. */
   @Test

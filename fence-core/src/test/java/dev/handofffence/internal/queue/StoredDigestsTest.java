@@ -9,12 +9,14 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.Fingerprint;
+import dev.handofffence.internal.store.ProviderKey;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -124,5 +126,20 @@ class StoredDigestsTest {
   private static String fingerprint(WorkRequest<String, String> request) {
     byte[] payload = request.payload().getBytes(StandardCharsets.UTF_8);
     return HexFormat.of().formatHex(Fingerprint.of(request.contract().name(), payload));
+  }
+
+  @Test
+  void providerKey_isStableAndCoversEveryPart() {
+    UUID store = new UUID(1, 2);
+    byte[] payload = {1};
+    assertThat(ProviderKey.of(store, "a", "b", "c:d", payload))
+        .hasToString("c0073bb9-3f6a-4093-a7ee-7645bae67003")
+        .isNotIn(
+            ProviderKey.of(new UUID(1, 3), "a", "b", "c:d", payload),
+            ProviderKey.of(store, "x", "b", "c:d", payload),
+            ProviderKey.of(store, "a", "x", "c:d", payload),
+            ProviderKey.of(store, "a", "b", "x", payload),
+            ProviderKey.of(store, "a", "b:c", "d", payload),
+            ProviderKey.of(store, "a", "b", "c:d", new byte[] {2}));
   }
 }

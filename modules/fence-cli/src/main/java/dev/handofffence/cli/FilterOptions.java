@@ -15,7 +15,7 @@ final class FilterOptions {
   @Parameters(
       arity = "0..1",
       paramLabel = "KEY",
-      description = "An idempotency key, such as order-4711, or a job ID.")
+      description = "An idempotency key, such as order-4711, a job ID or a provider key.")
   private @Nullable String key;
 
   @Option(names = "--scope", paramLabel = "NAME", description = "Filters by scope.")

@@ -75,6 +75,7 @@ final class WorkCommands {
           Rows.of(
               "key",
               "id",
+              "providerKey",
               "scope",
               "contract",
               "safety",
@@ -92,6 +93,7 @@ final class WorkCommands {
       fields.add(
           work.key(),
           work.workId(),
+          work.providerKey(),
           work.scope(),
           work.contractName() + "/" + work.contractVersion(),
           work.providerSafety(),

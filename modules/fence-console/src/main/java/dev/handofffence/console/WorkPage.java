@@ -248,7 +248,8 @@ final class WorkPage {
     add(facts, "Key", work.key());
     add(facts, "Scope", work.scope());
     add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
-    add(facts, "ID (provider key)", work.workId());
+    add(facts, "ID", work.workId());
+    add(facts, "Provider key", work.providerKey());
     add(facts, "Attempts", Labels.attempts(work));
     add(facts, "Provider safety", Labels.safety(work.providerSafety()));
     work.dueAt().ifPresent(due -> add(facts, "Next attempt", Labels.timestamp(due)));

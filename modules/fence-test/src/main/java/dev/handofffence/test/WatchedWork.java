@@ -53,6 +53,11 @@ final class WatchedWork<P, R> implements WorkContext<P, R> {
   }
 
   @Override
+  public UUID providerKey() {
+    return work.providerKey();
+  }
+
+  @Override
   public String scope() {
     return work.scope();
   }

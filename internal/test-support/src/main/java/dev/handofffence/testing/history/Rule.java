@@ -36,10 +36,13 @@ public enum Rule {
     }
   },
 
-  PROVIDER_KEY_IS_THE_JOB_ID("It equals the job id and is the same for every attempt") {
+  PROVIDER_KEY_NEVER_CHANGES("It never changes.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Effect.class).filter(effect -> !effect.key().equals(work.id()));
+      return work.all(Effect.class)
+          .filter(
+              effect ->
+                  work.all(Effect.class).anyMatch(other -> !other.key().equals(effect.key())));
     }
   },
 

@@ -63,8 +63,10 @@ class RuleTest {
         ready("idempotent").without(Work.class).without(Enqueued.class),
         ready("idempotent").without(Enqueued.class));
     rule(
-        Rule.PROVIDER_KEY_IS_THE_JOB_ID,
-        succeeded("idempotent").and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
+        Rule.PROVIDER_KEY_NEVER_CHANGES,
+        succeeded("idempotent")
+            .and(new Effect(at(40), ALICE, 1, WORK, true, at(20)))
+            .and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, WORK, true, at(20))));
     rule(Rule.FINISHED_JOB_HAS_NO_DISPATCH_ROW, ended("failed").and(leased(500)), ended("failed"));
     rule(

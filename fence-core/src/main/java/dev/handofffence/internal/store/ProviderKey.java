@@ -1,0 +1,32 @@
+package dev.handofffence.internal.store;
+
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/**
+ * Derives a job's provider key from its request, so that a job that is lost in a failover and
+ * enqueued again gets the same key. Providers store these keys, so the encoding must not change.
+ */
+public final class ProviderKey {
+  private ProviderKey() {}
+
+  /**
+   * Returns a digest in the layout of a version 4 UUID, which some providers require. The
+   * fingerprint separates requests that reuse a key because a failover rewound a sequence.
+   */
+  public static UUID of(
+      UUID storeId, String scope, String contract, String key, byte[] fingerprint) {
+    ByteBuffer digest =
+        ByteBuffer.wrap(
+            new CanonicalDigest("handoff-fence-provider-key-1")
+                .text(storeId.toString())
+                .text(scope)
+                .text(contract)
+                .text(key)
+                .bytes(fingerprint)
+                .sum());
+    long withVersion = (digest.getLong() & ~0xF000L) | 0x4000L;
+    long withVariant = (digest.getLong() >>> 2) | Long.MIN_VALUE;
+    return new UUID(withVersion, withVariant);
+  }
+}
