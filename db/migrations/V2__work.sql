@@ -312,6 +312,8 @@ CREATE TRIGGER permit_no_truncate_trg
 -- A transaction sees only the scopes listed in the durable.scopes setting, formatted as '{key,key}'; none if it is unset
 -- or empty. The subquery evaluates the setting once per statement. IS TRUE stops the planner from using the policy as an
 -- index condition, which would scan a whole scope.
+--
+-- The policies do not apply to the owner: forcing them would break pg_dump and logical replication.
 DO
 $$
     DECLARE
@@ -321,7 +323,6 @@ $$
             'completion_event']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
-                EXECUTE format('ALTER TABLE durable.%I FORCE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '
                     '((SELECT nullif(current_setting(''durable.scopes'', true), '''')::bigint[])::bigint[])) IS TRUE)',
                     scope_owned);

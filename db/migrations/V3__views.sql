@@ -2,9 +2,7 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
 -- Polling crosses scopes, so its view exposes no application data. Unlike a function, a view is planned as part of the
--- calling query. It reads with the owner's privileges, which requires this policy.
-CREATE POLICY owner_select ON durable.dispatch FOR SELECT TO CURRENT_USER USING (true);
-
+-- calling query. It reads with the owner's privileges, so row-level security does not apply.
 CREATE VIEW durable.dispatch_queue AS
 SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
        least(deadline_at, start_deadline_at) AS expires_at
@@ -12,15 +10,11 @@ FROM durable.dispatch;
 
 COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for the dispatcher role.';
 
-CREATE POLICY owner_select ON durable.completion_event FOR SELECT TO CURRENT_USER USING (true);
-
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, attempts
 FROM durable.completion_event;
 
 COMMENT ON VIEW durable.due_completion_event IS 'Pending completion events in all scopes, for the dispatcher role.';
-
-CREATE POLICY owner_select ON durable.scope FOR SELECT TO CURRENT_USER USING (true);
 
 CREATE VIEW durable.all_scopes AS
 SELECT scope_key, scope_id, created_at, disabled_at, disabled_by, disable_reason
@@ -77,6 +71,7 @@ COMMENT ON VIEW durable.work_history IS
     'The history of each job, derived from work, permit and work_event. Order by recorded_at, lease_generation, step.';
 
 -- Public SQL API: applications join their tables to this view, so its column names and state values are stable.
+-- It filters by scope itself, because the owner bypasses row-level security.
 CREATE VIEW durable.work_status WITH (security_invoker = true) AS
 SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key, c.name AS contract, upper(s.state) AS state,
        CASE
@@ -86,7 +81,8 @@ SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key,
        s.enqueued_at
 FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
-         JOIN durable.contract c ON c.contract_key = s.contract_key;
+         JOIN durable.contract c ON c.contract_key = s.contract_key
+WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE;
 
 COMMENT ON VIEW durable.work_status IS
     'Job status for applications. Call read_scope() first, and join on scope, key and contract.';

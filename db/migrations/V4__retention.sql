@@ -9,20 +9,6 @@ CREATE FUNCTION durable.first_id_at(instant timestamptz) RETURNS uuid
 
 COMMENT ON FUNCTION durable.first_id_at(timestamptz) IS 'The smallest possible id of a job enqueued at the given time.';
 
--- Makes the next scope visible. Forced row-level security also applies to the owner.
-CREATE FUNCTION durable.enter_next_scope(from_scope bigint) RETURNS bigint
-    LANGUAGE plpgsql
-    SET search_path = pg_catalog, pg_temp
-AS
-$$
-DECLARE
-    next_scope constant bigint      := (SELECT min(s.scope_key) FROM durable.scope s WHERE s.scope_key >= from_scope);
-BEGIN
-    PERFORM pg_catalog.set_config('durable.scopes', '{' || coalesce(next_scope::text, '') || '}', true);
-    RETURN next_scope;
-END
-$$;
-
 CREATE FUNCTION durable.check_retention(ttl_seconds bigint, min_seconds bigint, max_rows integer) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -52,7 +38,6 @@ CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], 
 AS
 $$
 DECLARE
-    saved_scopes constant text        := coalesce(pg_catalog.current_setting('durable.scopes', true), '');
     cutoff constant       timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
     cutoff_id constant    uuid        := durable.first_id_at(cutoff);
     batch                 uuid[];
@@ -64,7 +49,7 @@ BEGIN
         RAISE EXCEPTION 'states may contain only succeeded, failed and canceled' USING ERRCODE = 'invalid_parameter_value';
     END IF;
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := durable.enter_next_scope(from_scope);
+    scope := (SELECT pg_catalog.min(s.scope_key) FROM durable.scope s WHERE s.scope_key >= from_scope);
     -- Succeeded jobs have an applied permit; failed and canceled jobs have a final_state. Each branch has its own ORDER BY
     -- and LIMIT to bound the scan.
     batch := ARRAY((SELECT p.work_id
@@ -104,7 +89,6 @@ BEGIN
     examined := pg_catalog.cardinality(batch);
     removed := pg_catalog.cardinality(expired);
     last_work := CASE WHEN examined = max_rows THEN batch[max_rows] END;
-    PERFORM pg_catalog.set_config('durable.scopes', saved_scopes, true);
     RETURN NEXT;
 END
 $$;
@@ -120,14 +104,13 @@ CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigin
 AS
 $$
 DECLARE
-    saved_scopes constant text        := coalesce(pg_catalog.current_setting('durable.scopes', true), '');
     cutoff constant       timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
     cutoff_id constant    uuid        := durable.first_id_at(cutoff);
     batch                 uuid[];
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 604800, max_rows);
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    scope := durable.enter_next_scope(from_scope);
+    scope := (SELECT pg_catalog.min(s.scope_key) FROM durable.scope s WHERE s.scope_key >= from_scope);
     batch := ARRAY(SELECT w.work_id
                   FROM durable.work w
                   WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < cutoff_id
@@ -153,7 +136,6 @@ BEGIN
     last_work := CASE
                      WHEN examined = max_rows THEN batch[max_rows]
                      WHEN removed_commands = max_rows THEN after_work END;
-    PERFORM pg_catalog.set_config('durable.scopes', saved_scopes, true);
     RETURN NEXT;
 END
 $$;

@@ -2,6 +2,13 @@
 -- A migration that adds a privilege replaces this view. Keep one row per object and privilege, sorted by object.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
+-- Unlike a table of role names, a privilege follows a renamed role. Unlike a table privilege, a column privilege cannot
+-- come from GRANT ON ALL TABLES or from default privileges.
+CREATE VIEW durable.service_role WITH (security_invoker = true) AS
+SELECT true AS dispatcher, true AS runtime, true AS operator, true AS retention, true AS viewer;
+
+COMMENT ON VIEW durable.service_role IS 'Identifies the service roles: each has a privilege on the column of its service.';
+
 CREATE VIEW durable.service_grant WITH (security_invoker = true) AS
 SELECT g.service, g.privilege, pg_catalog.string_to_array(g.columns, ' ') AS columns, g.object
 FROM (VALUES
@@ -10,6 +17,7 @@ FROM (VALUES
           ('dispatcher', 'dispatch_queue', 'SELECT', NULL),
           ('dispatcher', 'due_completion_event', 'SELECT', NULL),
           ('dispatcher', 'service_grant', 'SELECT', NULL),
+          ('dispatcher', 'service_role', 'SELECT', 'dispatcher'),
           ('dispatcher', 'store', 'SELECT', NULL),
           -- Enqueues, claims, hands off, finishes and cancels jobs.
           ('runtime', 'completion_event', 'DELETE', NULL),
@@ -33,6 +41,7 @@ FROM (VALUES
           ('runtime', 'scope', 'SELECT', NULL),
           ('runtime', 'scope_key', 'EXECUTE', NULL),
           ('runtime', 'service_grant', 'SELECT', NULL),
+          ('runtime', 'service_role', 'SELECT', 'runtime'),
           ('runtime', 'store', 'SELECT', NULL),
           ('runtime', 'work', 'INSERT', NULL),
           ('runtime', 'work', 'SELECT', NULL),
@@ -67,6 +76,7 @@ FROM (VALUES
           ('operator', 'scope', 'UPDATE', 'disabled_at disabled_by disable_reason'),
           ('operator', 'scope_key', 'EXECUTE', NULL),
           ('operator', 'service_grant', 'SELECT', NULL),
+          ('operator', 'service_role', 'SELECT', 'operator'),
           ('operator', 'store', 'SELECT', NULL),
           ('operator', 'work', 'SELECT', NULL),
           ('operator', 'work', 'UPDATE', 'finished_at deadline_at final_state revision code'),
@@ -86,6 +96,7 @@ FROM (VALUES
           ('viewer', 'permit', 'SELECT', NULL),
           ('viewer', 'scope', 'SELECT', NULL),
           ('viewer', 'service_grant', 'SELECT', NULL),
+          ('viewer', 'service_role', 'SELECT', 'viewer'),
           ('viewer', 'store', 'SELECT', NULL),
           ('viewer', 'work', 'SELECT', NULL),
           ('viewer', 'work_event', 'SELECT', NULL),
@@ -96,9 +107,10 @@ FROM (VALUES
           ('retention', 'remove_expired_keys', 'EXECUTE', NULL),
           ('retention', 'remove_finished_work', 'EXECUTE', NULL),
           ('retention', 'remove_workers', 'EXECUTE', NULL),
-          ('retention', 'service_grant', 'SELECT', NULL)
+          ('retention', 'service_grant', 'SELECT', NULL),
+          ('retention', 'service_role', 'SELECT', 'retention')
      ) AS g (service, object, privilege, columns);
 
 COMMENT ON VIEW durable.service_grant IS 'The exact privileges of each service role. A null column list means all columns.';
 
-REVOKE ALL ON durable.service_grant FROM PUBLIC;
+REVOKE ALL ON durable.service_grant, durable.service_role FROM PUBLIC;

@@ -104,7 +104,8 @@ $$
              JOIN pg_roles r ON r.oid = g.grantee
         WHERE r.rolname <> owner_role
           AND r.rolname <> ALL (service_roles)
-          AND (g.privilege_type NOT IN ('SELECT', 'USAGE') OR g.is_grantable);
+          AND (g.privilege_type NOT IN ('SELECT', 'USAGE') OR g.is_grantable
+            OR r.oid IN (SELECT (aclexplode(a.attacl)).grantee FROM pg_attribute a WHERE a.attrelid = 'durable.service_role'::regclass));
         grantees := concat_ws(', ', services, former);
 
         -- 5. Revoke and grant. Retry on 'tuple concurrently updated', which a concurrent privilege change causes.

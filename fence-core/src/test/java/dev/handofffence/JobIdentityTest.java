@@ -62,8 +62,8 @@ class JobIdentityTest {
             fixture
                 .database()
                 .queryValue(
-                    "SELECT string_agg(contract || ' ' || state, ', ' ORDER BY contract)"
-                        + " FROM durable.work_status WHERE key = 'order-17'"))
+                    "SELECT string_agg(contract_name || ' ' || upper(state), ', ' ORDER BY contract_name)"
+                        + " FROM durable.work_state WHERE idempotency_key = 'order-17'"))
         .isEqualTo("charge READY, receipts.send CANCELED");
   }
 

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Executor;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.TestRole;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.List;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -17,11 +20,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The schema owner performs every operation. Row-level security still applies to it. */
+/** The schema owner performs every operation. Row-level security does not apply to it. */
 @Timeout(300)
 class SingleRoleTest {
-
-  private static final String JOBS = "SELECT count(*) FROM durable.work";
 
   @AutoClose private final SingleRoleDatabase owner = new SingleRoleDatabase();
   private final WorkQueue queue = WorkQueue.of(owner.dataSource());
@@ -66,12 +67,47 @@ class SingleRoleTest {
   }
 
   @Test
-  void rowLevelSecurity_appliesToOwner() {
+  void scopes_areSeparateWithoutRowLevelSecurity() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
-    queue.enqueueAndCommit(contract.request("order-1", "a note"));
+    List<String> scopes = List.of("disabled", "canceled", "untouched");
+    scopes.forEach(
+        scope -> queue.scope(scope).enqueueAndCommit(contract.request("order-1", scope)));
+    WorkOperator operator = WorkOperator.of(owner.dataSource());
 
-    assertThat(db.fetchValue(JOBS)).isEqualTo(0L);
-    assertThat(DSL.using(owner.superuser(), SQLDialect.POSTGRES).fetchValue(JOBS)).isEqualTo(1L);
+    assertThat(operator.disableScope("disabled", AuditInfo.reason("left"))).isEqualTo(1);
+    queue.scope("canceled").cancel(contract, "order-1");
+
+    assertThat(scopes)
+        .map(this::status)
+        .containsExactly(List.of("SUSPENDED"), List.of("CANCELED"), List.of("READY"));
+    assertThat(db.fetch("SELECT * FROM durable.work_status")).as("no scope is set").isEmpty();
+    assertThat(queue.find(contract, "order-1")).isEmpty();
+    assertThat(operator.list(WorkFilter.all().withScope("untouched"), 10)).hasSize(1);
+    assertThat(operator.counts()).hasSize(3).allMatch(count -> count.count() == 1);
+  }
+
+  @Test
+  void reassignedStore_runsItsJobs() {
+    WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
+    try (DurableDatabase database = DurableDatabase.create();
+        TestRole successor = TestRole.create(database, "")) {
+      WorkQueue.of(database.runtime()).enqueueAndCommit(contract.request("order-1", "a note"));
+
+      database.execute(
+          "REASSIGN OWNED BY %s TO %s".formatted(DurableDatabase.OWNER, successor.name()));
+
+      assertThat(WorkStore.of(successor.connections()).deploy().check()).isEmpty();
+      assertThat(WorkOperator.of(database.operator()).counts()).hasSize(1);
+      assertThat(
+              Worker.builder(WorkQueue.of(database.runtime()))
+                  .dispatcher(database.dispatcher())
+                  .register(
+                      new Executor<>(
+                          contract, work -> work.handOff(tx -> true).thenSend(key -> "sent")))
+                  .runOnce(10, Duration.ofMinutes(5))
+                  .attempts())
+          .isEqualTo(1);
+    }
   }
 
   @Test
@@ -81,5 +117,13 @@ class SingleRoleTest {
 
     assertThat(queue.cancel(contract, "order-1").orElseThrow().state())
         .isEqualTo(WorkState.CANCELED);
+  }
+
+  private List<String> status(String scope) {
+    return db.transactionResult(
+        tx -> {
+          tx.dsl().fetch("SELECT durable.read_scope(?)", scope);
+          return tx.dsl().fetch("SELECT state FROM durable.work_status").getValues(0, String.class);
+        });
   }
 }

@@ -83,7 +83,7 @@ class PrivilegesTest {
         "CREATE FUNCTION durable.mine() RETURNS integer LANGUAGE sql AS 'SELECT 1'",
         "CREATE INDEX ON durable.work (code)",
         "ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY",
-        "ALTER TABLE durable.work NO FORCE ROW LEVEL SECURITY",
+        "ALTER TABLE durable.work FORCE ROW LEVEL SECURITY",
         "ALTER TABLE durable.scope DISABLE TRIGGER ALL",
         "CREATE POLICY mine ON durable.work USING (true)",
         "DROP TABLE durable.work_event",

@@ -130,14 +130,9 @@ class RowLevelSecurityTest {
 
   @ParameterizedTest
   @MethodSource("tables")
-  void owner_isSubjectToRowLevelSecurity(String table) throws SQLException {
-    String seen = run(owner, "", "SELECT * FROM durable." + table);
-
-    // The cross-scope views read these tables with the owner's privileges.
-    assertThat(seen.equals(NOTHING))
-        .isEqualTo(!List.of("dispatch", "completion_event", "scope").contains(table));
-    assertThat(run(owner, "", "DELETE FROM durable." + table + " WHERE scope_key = " + ownKey))
-        .isIn(NOTHING, REFUSED);
+  void owner_readsAllScopesAsPgDumpRequires(String table) throws SQLException {
+    assertThat(run(owner, "", "SELECT DISTINCT scope_key FROM durable." + table))
+        .isEqualTo("2 rows");
   }
 
   @Test

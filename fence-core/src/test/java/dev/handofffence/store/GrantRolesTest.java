@@ -7,6 +7,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -64,6 +65,33 @@ class GrantRolesTest {
       store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy();
 
       assertThat(privileges()).isEqualTo(before);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALL TABLES IN SCHEMA durable", "durable.all_scopes"})
+  void monitoringRole_isNotMistakenForAServiceRole(String objects) {
+    try (TestRole monitor = TestRole.create(database, "")) {
+      database.execute(
+          "GRANT USAGE ON SCHEMA durable TO %1$s; GRANT SELECT ON %2$s TO %1$s"
+              .formatted(monitor.name(), objects));
+      String before = privileges();
+      WorkStore deployed = WorkStore.of(database.owner()).deploy();
+
+      assertThat(privileges()).isEqualTo(before);
+      assertThat(deployed.diagnose(Duration.ofHours(1)))
+          .noneMatch(finding -> finding.message().contains(monitor.name()));
+    }
+  }
+
+  @Test
+  void formerViewer_losesItsPrivileges() {
+    try (TestRole viewer = TestRole.create(database, "")) {
+      WorkStore.of(database.owner()).roles(DurableDatabase.ROLES.viewer(viewer.name())).deploy();
+
+      WorkStore.of(database.owner()).roles(DurableDatabase.ROLES).deploy();
+
+      assertThat(privileges()).doesNotContain(viewer.name());
     }
   }
 

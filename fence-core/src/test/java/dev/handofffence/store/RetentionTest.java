@@ -287,7 +287,7 @@ class RetentionTest {
         "UPDATE durable.work SET payload = NULL",
         "DELETE FROM durable.worker",
         "SELECT * FROM durable.scope",
-        "SELECT durable.enter_next_scope(0)",
+        "SELECT durable.check_retention(1, 1, 1)",
         "SELECT durable.lock_exclusively(1, interval '1 s')",
         "SET ROLE fence_it_owner"
       })

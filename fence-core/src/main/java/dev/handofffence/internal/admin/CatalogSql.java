@@ -49,11 +49,12 @@ final class CatalogSql {
       Statement.ofRows(
           resultQuery(
                   """
-                  select c.relname as object, 'row-level security is not forced' as note
+                  select c.relname as object,
+                    'row-level security is ' || case when c.relrowsecurity then 'forced on the owner' else 'disabled' end as note
                   from pg_catalog.pg_namespace n
                     join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p')
                   where n.nspname = 'durable'
-                    and not (c.relrowsecurity and c.relforcerowsecurity)
+                    and (not c.relrowsecurity or c.relforcerowsecurity)
                     and exists (select from pg_catalog.pg_attribute a
                                 where a.attrelid = c.oid and a.attname = 'scope_key'
                                   and not a.attisdropped)

@@ -159,7 +159,7 @@ final class Doctor {
         findings.addAll(new RoleInspection(connection, service, role).excessPrivileges());
       } else if (!hasRestrictedRoles && Boolean.TRUE.equals(row.get(DoctorSql.BYPASSES_RLS))) {
         add(
-            "The only role, %s, bypasses row-level security, so scopes are not isolated."
+            "The only role, %s, has SUPERUSER or BYPASSRLS, which the library does not need."
                 .formatted(role),
             "Run fence init to create restricted roles, or use an owner without SUPERUSER and BYPASSRLS.");
       }

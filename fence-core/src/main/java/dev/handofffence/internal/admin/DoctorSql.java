@@ -29,38 +29,23 @@ final class DoctorSql {
   static final Field<Long> MAX = field(name("max"), SQLDataType.BIGINT);
   static final Param<Long> MAX_AGE_SECONDS = param("max_age_seconds", SQLDataType.BIGINT);
 
-  /** The schema owner and the restricted roles, each identified by a distinctive privilege. */
+  /** The schema owner and the restricted roles, as marked in {@code durable.service_role}. */
   static final Statement ROLES =
       Statement.ofRows(
           resultQuery(
                   """
-                  with grants as (
-                    select c.relname::text as object, g.grantee, g.privilege_type
+                  with services as (
+                    select g.grantee as oid, a.attname::text as service
                     from pg_catalog.pg_namespace n
-                      join pg_catalog.pg_class c on c.relnamespace = n.oid
-                      cross join lateral pg_catalog.aclexplode(c.relacl) as g
-                    where n.nspname = 'durable' and g.grantee <> c.relowner
-                    union all
-                    select f.proname::text, g.grantee, g.privilege_type
-                    from pg_catalog.pg_namespace n
-                      join pg_catalog.pg_proc f on f.pronamespace = n.oid
-                      cross join lateral pg_catalog.aclexplode(f.proacl) as g
-                    where n.nspname = 'durable' and g.grantee <> f.proowner),
-                  services as (
-                    select g.grantee as oid,
-                      case when bool_or(g.object = 'completion_event' and g.privilege_type = 'DELETE') then 'runtime'
-                        when bool_or(g.object = 'dispatch' and g.privilege_type = 'DELETE') then 'operator'
-                        when bool_or(g.object = 'remove_workers') then 'retention'
-                        when bool_or(g.object = 'due_completion_event') then 'dispatcher'
-                        when bool_or(g.object = 'all_scopes') then 'viewer' end as service
-                    from grants g
-                    group by g.grantee
+                      join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = 'service_role'
+                      join pg_catalog.pg_attribute a on a.attrelid = c.oid
+                      cross join lateral pg_catalog.aclexplode(a.attacl) as g
+                    where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
                     union all
                     select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
                   select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
                     current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
                   from services s join pg_catalog.pg_roles r on r.oid = s.oid
-                  where s.service is not null
                   order by s.service, r.rolname
                   """)
               .coerce(SERVICE, ROLE, LIMIT, NAME, BYPASSES_RLS));

@@ -7,6 +7,7 @@ import static org.jooq.impl.DSL.table;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -54,26 +55,26 @@ final class RolesSql {
     }
   }
 
-  /** Whether any role other than the owner has privileges on the schema. */
   static boolean hasRestrictedRoles(DataSource database) throws SQLException {
     try (Connection connection = database.getConnection()) {
-      return DSL.using(connection, SQLDialect.POSTGRES)
-          .fetchExists(
-              DSL.selectOne()
-                  .from(table("pg_catalog.pg_namespace n, aclexplode(n.nspacl) g"))
-                  .where(field("n.nspname", String.class).eq("durable"))
-                  .and("g.grantee <> n.nspowner"));
+      return !new RolesSql(connection).rolesOf("runtime").isEmpty();
     }
   }
 
-  /** Whether another role is the operator, identified by its grant on lock_exclusively. */
   boolean hasOtherOperatorThan(String role) {
-    return db.fetchExists(
-        DSL.selectOne()
-            .from(table("pg_catalog.pg_proc p, aclexplode(p.proacl) g"))
-            .where("p.pronamespace = to_regnamespace('durable') and p.proname = 'lock_exclusively'")
-            .and("g.grantee <> p.proowner")
-            .and(field("pg_get_userbyid(g.grantee)", String.class).ne(role)));
+    return !rolesOf("operator").stream().allMatch(role::equals);
+  }
+
+  /** Returns the roles that {@code durable.service_role} marks for a service. */
+  private List<String> rolesOf(String service) {
+    return db.fetch(
+            """
+            select pg_get_userbyid(g.grantee)::text
+            from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid, aclexplode(a.attacl) g
+            where c.relnamespace = to_regnamespace('durable') and c.relname = 'service_role' and a.attname = ?
+            """,
+            service)
+        .getValues(0, String.class);
   }
 
   boolean exists(String role) {

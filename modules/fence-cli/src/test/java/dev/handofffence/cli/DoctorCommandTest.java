@@ -117,16 +117,16 @@ class DoctorCommandTest {
   }
 
   @Test
-  void unforcedRowLevelSecurity_isReported() throws IOException {
-    SHELL.sql("ALTER TABLE durable.work NO FORCE ROW LEVEL SECURITY");
+  void disabledRowLevelSecurity_isReported() throws IOException {
+    SHELL.sql("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
 
     assertThat(findings())
         .anySatisfy(
             finding ->
                 assertThat(finding.get("message").asText())
-                    .contains("row-level security is not forced"));
+                    .contains("row-level security is disabled"));
 
-    SHELL.sql("ALTER TABLE durable.work FORCE ROW LEVEL SECURITY");
+    SHELL.sql("ALTER TABLE durable.work ENABLE ROW LEVEL SECURITY");
   }
 
   @Test
