@@ -90,6 +90,8 @@ CREATE TABLE durable.worker
     epoch              uuid        NOT NULL,
     started_at         timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     heartbeat_at       timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    heartbeat_interval interval    NOT NULL DEFAULT '5 seconds',
+    contracts          text[]      NOT NULL DEFAULT '{}',
     idle_until         timestamptz,
     drain_requested_at timestamptz,
     stopped_at         timestamptz,
@@ -97,6 +99,7 @@ CREATE TABLE durable.worker
     CONSTRAINT worker_display_name_check CHECK (length(display_name) BETWEEN 1 AND 200)
 );
 
+COMMENT ON COLUMN durable.worker.contracts IS 'The names of the contracts that the worker runs.';
 COMMENT ON COLUMN durable.worker.idle_until IS
     'Until this time the worker is idle and listening, so enqueueing sends it a notification.';
 

@@ -118,6 +118,9 @@ class SmallPoolTest {
     public Connection getConnection() throws SQLException {
       requireNone("a second connection");
       Connection connection = target.getConnection();
+      if (!watches) {
+        return connection; // shared by the worker's threads
+      }
       AtomicBoolean isHeld = new AtomicBoolean(true);
       held.set(held.get() + 1);
       return (Connection)

@@ -13,6 +13,7 @@ import java.util.UUID;
  * @param epoch the epoch in which it started
  * @param startedAt when it registered
  * @param sinceHeartbeat the time since its last heartbeat
+ * @param heartbeatInterval the configured time between its heartbeats
  * @param drainRequestedAt when an operator drained it; empty if it is not draining
  * @param stoppedAt when it shut down gracefully; empty if it is running or has crashed
  */
@@ -22,5 +23,17 @@ public record WorkerView(
     UUID epoch,
     Instant startedAt,
     Duration sinceHeartbeat,
+    Duration heartbeatInterval,
     Optional<Instant> drainRequestedAt,
-    Optional<Instant> stoppedAt) {}
+    Optional<Instant> stoppedAt) {
+
+  /**
+   * {@return whether the worker has not stopped, but has sent no heartbeat for four intervals and
+   * at least a minute}
+   */
+  public boolean isLost() {
+    return stoppedAt.isEmpty()
+        && sinceHeartbeat.compareTo(heartbeatInterval.multipliedBy(4)) > 0
+        && sinceHeartbeat.toMinutes() > 0;
+  }
+}

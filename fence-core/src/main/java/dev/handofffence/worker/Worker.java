@@ -18,8 +18,8 @@ import javax.sql.DataSource;
  * }
  * }</pre>
  *
- * <p>A worker holds four connections from the queue's data source and one from the dispatcher's.
- * Each running executor needs one more during its handoff. The worker's threads are daemon threads
+ * <p>A worker holds two connections from the queue's data source, and a third under load. Each
+ * handoff and each completion callback borrows one more. The worker's threads are daemon threads
  * and do not keep the JVM alive.
  */
 public interface Worker extends AutoCloseable {
@@ -70,8 +70,8 @@ public interface Worker extends AutoCloseable {
     Builder register(WorkExecutor<?, ?>... executors);
 
     /**
-     * Sets the maximum number of concurrent attempts. Default: four per processor, reduced to fit
-     * the connection pool.
+     * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a
+     * third of the connection pool.
      *
      * @param concurrency 1 to 1,000
      * @return this builder

@@ -8,6 +8,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.DurableDatabase;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -46,7 +48,8 @@ class WorkerConnectionsTest {
   void missingConnection_preventsClaiming() throws Exception {
     UUID work = store.enqueue(contract);
     try (HikariDataSource pool = pool(5)) {
-      List<Connection> borrowed = List.of(connect(pool), connect(pool));
+      List<Connection> borrowed =
+          List.of(connect(pool), connect(pool), connect(pool), connect(pool));
       try (Worker worker = newWorker(pool, 1).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
         assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
@@ -61,7 +64,7 @@ class WorkerConnectionsTest {
   }
 
   @Test
-  void exhaustedPool_doesNotPreventLeaseRenewal() throws Exception {
+  void exhaustedPool_losesNoLeaseOrOutcome() throws Exception {
     WorkerFixture.Held held = new WorkerFixture.Held();
     WorkContract<String, String> shortLease =
         WorkerFixture.shortLease(ProviderSafety.PROVIDER_KEYED)
@@ -75,11 +78,12 @@ class WorkerConnectionsTest {
         String granted = store.dispatch(work, "lease_expires_at");
         List<Connection> borrowed = borrowAll(pool);
         WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(granted));
+        held.mayFinish.countDown();
+        WorkerFixture.untilSucceeded(store, work);
+
         for (Connection each : borrowed) {
           each.close();
         }
-        held.mayFinish.countDown();
-        WorkerFixture.untilSucceeded(store, work);
         WorkerFixture.untilHealthy(worker);
       }
     }
@@ -89,30 +93,50 @@ class WorkerConnectionsTest {
   @Test
   void poolThatIsTooSmall_isWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
-        HikariDataSource small = pool(11);
+        HikariDataSource small = pool(10);
         Worker worker = newWorker(small, 8).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-      assertThat(log.text()).contains("pool size is 11").contains("pool size to 12");
+      assertThat(log.text()).contains("pool size is 10").contains("pool size to 11");
     }
   }
 
-  /** A worker with a single data source holds five connections. */
+  @Test
+  void defaultWorker_holdsTwoConnectionsWhenIdleAndLeavesAReserve() {
+    List<UUID> jobs = Stream.generate(() -> store.enqueue(contract)).limit(20).toList();
+    try (HikariDataSource pool = pool(10);
+        Worker worker =
+            Worker.builder(WorkQueue.of(pool))
+                .dispatcher(store.database.dispatcher())
+                .register(Body.executor(contract, WorkerFixture.succeeding()))
+                .start()) {
+      jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
+
+      WorkerFixture.until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 2);
+      WorkerFixture.until(
+          () ->
+              WorkerFixture.isTrue(
+                  store,
+                  "SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'fence_it_dispatcher'"));
+      assertThat(worker.health().concurrency()).isEqualTo(3);
+    }
+  }
+
   @Test
   void poolThatLeavesNoConnectionForAnExecutor_isRefused() {
-    try (HikariDataSource all = pool(5)) {
+    try (HikariDataSource all = pool(3)) {
       Worker.Builder builder = newWorker(all, 1).dispatcher(all);
       assertThatThrownBy(builder::start)
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR100")
           .hasMessageContaining(
-              "pool size is 5, but a worker holds 5 connections; increase it to 6");
+              "pool size is 3, but a worker holds up to 3 connections; increase it to 4");
     }
   }
 
   @Test
   void poolThatIsLargeEnough_isNotWarnedAbout() {
     try (CapturedLog log = CapturedLog.start();
-        HikariDataSource enough = pool(12);
+        HikariDataSource enough = pool(11);
         Worker worker = newWorker(enough, 8).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       assertThat(log.text()).doesNotContain("maximum pool size");

@@ -10,8 +10,11 @@ import dev.handofffence.fixture.Store;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,13 +95,50 @@ class WorkerWakeTest {
       assertThat(notifications(listener)).as("no idle worker").isEmpty();
 
       store.database.execute("UPDATE durable.worker SET idle_until = now() + interval '1 hour'");
+      store.enqueue(contract);
+      assertThat(notifications(listener)).as("no worker runs the contract").isEmpty();
+
+      store.database.execute(
+          "UPDATE durable.worker SET contracts = '{%s}'".formatted(contract.name()));
       store.enqueue(Store.SCOPE, contract, request -> request.delay(Duration.ofHours(1)));
       assertThat(notifications(listener)).as("not due").isEmpty();
 
       store.enqueue(contract);
       assertThat(notifications(listener))
           .extracting(PGNotification::getParameter)
-          .containsExactly("");
+          .singleElement()
+          .isIn(
+              List.of(
+                  store
+                      .database
+                      .queryValue("SELECT string_agg(worker_id::text, ' ') FROM durable.worker")
+                      .split(" ", -1)));
+    }
+  }
+
+  @Test
+  void workerWithoutAFreeSlot_passesTheNotificationOn() {
+    CountDownLatch running = new CountDownLatch(3);
+    Worker.Builder builder =
+        WorkerFixture.hourly(
+                store.worker(
+                    contract,
+                    work -> {
+                      running.countDown();
+                      running.await();
+                      return WorkExit.succeeded("sent");
+                    }))
+            .concurrency(1);
+    List<Worker> workers = Stream.generate(builder::start).limit(3).toList();
+    try {
+      WorkerFixture.until(
+          () -> WorkerFixture.isTrue(store, "SELECT count(idle_until) = 3 FROM durable.worker"));
+      Stream.generate(() -> store.enqueue(contract))
+          .limit(3)
+          .toList()
+          .forEach(work -> WorkerFixture.untilSucceeded(store, work));
+    } finally {
+      workers.forEach(Worker::close);
     }
   }
 

@@ -1,19 +1,21 @@
 package dev.handofffence.internal.jdbc;
 
 import dev.handofffence.Problem;
+import dev.handofffence.internal.thread.Threads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection dedicated to one worker thread, so that an exhausted pool cannot block that thread.
- * It is replaced after a failure. An unsupported isolation level or driver option causes DUR101.
- * Only {@link #isOpen} is thread-safe.
+ * A connection that a worker holds until it is closed, so that an exhausted pool cannot block its
+ * use. It is replaced after a failure. An unsupported isolation level or driver option causes
+ * DUR101. Thread-safe: round trips run one at a time, in arrival order.
  */
 public final class StoreConnection implements AutoCloseable {
 
@@ -29,6 +31,7 @@ public final class StoreConnection implements AutoCloseable {
 
   private final DataSource source;
   private final LongSupplier clock;
+  private final ReentrantLock lock = new ReentrantLock(true);
   private volatile @Nullable Connection connection;
   private boolean wasAutoCommit;
   private int networkTimeout;
@@ -45,6 +48,15 @@ public final class StoreConnection implements AutoCloseable {
 
   /** Opens the connection if necessary. Validates it after an idle minute, which keeps it alive. */
   public void open() throws SQLException {
+    lock.lock();
+    try {
+      openAndValidate();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void openAndValidate() throws SQLException {
     Connection open = use();
     if (clock.getAsLong() - usedAt > IDLE_NANOS
         && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
@@ -65,6 +77,28 @@ public final class StoreConnection implements AutoCloseable {
 
   /** Runs one round trip in autocommit mode, and discards the connection if it times out. */
   public <T> T inOneRoundTrip(Duration timeout, SqlFunction<T> statements) throws SQLException {
+    lock.lock();
+    try {
+      return send(timeout, statements);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Runs one round trip, unless the connection is closed or stays in use for {@code timeout}. */
+  public <T> Optional<T> ifAvailable(Duration timeout, SqlFunction<T> statements)
+      throws SQLException {
+    if (!isOpen() || !Threads.tryLock(lock, timeout)) {
+      return Optional.empty();
+    }
+    try {
+      return isOpen() ? Optional.of(send(timeout, statements)) : Optional.empty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private <T> T send(Duration timeout, SqlFunction<T> statements) throws SQLException {
     Connection open = use();
     usedAt = clock.getAsLong();
     try {
@@ -97,10 +131,15 @@ public final class StoreConnection implements AutoCloseable {
   /** Releases the connection. Idempotent; the next use opens a new one. */
   @Override
   public void close() {
-    Connection open = connection;
-    connection = null;
-    if (open != null) {
-      restoreAndClose(open);
+    lock.lock();
+    try {
+      Connection open = connection;
+      connection = null;
+      if (open != null) {
+        restoreAndClose(open);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 

@@ -70,6 +70,7 @@ final class WorkerListSql {
         worker.getEpoch(),
         worker.getStartedAt(),
         row.get(SINCE_HEARTBEAT),
+        worker.getHeartbeatInterval(),
         Optional.ofNullable(worker.getDrainRequestedAt()),
         Optional.ofNullable(worker.getStoppedAt()));
   }

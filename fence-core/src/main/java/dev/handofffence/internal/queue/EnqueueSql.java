@@ -61,6 +61,9 @@ import org.jooq.impl.SQLDataType;
  */
 final class EnqueueSql {
 
+  private static final Statement WAKE =
+      WakeSql.notifyOnePerElement(RequestTable.CONTRACT_NAME.parameter());
+
   /** Saves the caller's scope setting for the duration of a round trip. */
   private static final String CALLERS_SCOPES = "durable.callers_scopes";
 
@@ -153,9 +156,9 @@ final class EnqueueSql {
   private EnqueueSql(Statement preamble, boolean joined) {
     this.preamble = preamble;
     this.joined = joined;
-    insertDue = script(INSERT_JOBS, WakeSql.NOTIFY_IF_IDLE);
+    insertDue = script(INSERT_JOBS, WAKE);
     insertDelayed = script(INSERT_JOBS);
-    insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS, WakeSql.NOTIFY_IF_IDLE);
+    insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS, WAKE);
     insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS);
     diagnose = script(READ_ISOLATION, StoreSql.READ, DIAGNOSE);
   }

@@ -1,21 +1,36 @@
 package dev.handofffence.internal.store;
 
 import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.count;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
 
 /**
- * Wakes workers with LISTEN/NOTIFY. A notification is only a hint and has no payload.
+ * Wakes workers with LISTEN/NOTIFY. A notification is only a hint. Its payload is the id of the
+ * worker to wake.
  *
  * <p>PostgreSQL serializes the commits of notifying transactions, so notifications are sent only
  * while a worker is idle.
@@ -24,34 +39,59 @@ public final class WakeSql {
 
   private static final String CHANNEL = "durable_work";
 
+  private static final Condition IS_IDLE =
+      WORKER.IDLE_UNTIL.gt(SessionSettings.function("statement_timestamp", SQLDataType.INSTANT));
+
+  /** The payload that wakes every worker. */
+  public static final String ALL_WORKERS = "";
+
   public static final Statement LISTEN = Statement.ofText("LISTEN " + CHANNEL);
 
   /** Must run before the connection is returned to a pool. */
   public static final Statement UNLISTEN = Statement.ofText("UNLISTEN " + CHANNEL);
 
-  /** Ends each round trip that makes a job due. The notification is delivered on commit. */
+  /** Wakes all workers on commit, after a change that can make any number of jobs due. */
   public static final Statement NOTIFY_IF_IDLE =
       Statement.of(
-          select(
-                  SessionSettings.function(
-                      "pg_notify", SQLDataType.OTHER, inline(CHANNEL), inline("")))
-              .where(
-                  exists(
-                      selectOne()
-                          .from(WORKER)
-                          .where(
-                              WORKER.IDLE_UNTIL.gt(
-                                  SessionSettings.function(
-                                      "statement_timestamp", SQLDataType.INSTANT))))));
+          select(send(inline(ALL_WORKERS))).where(exists(selectOne().from(WORKER).where(IS_IDLE))));
 
   private WakeSql() {}
 
-  /** Waits for notifications on a dedicated connection, and returns how many arrived. */
-  public static int await(Connection listening, Duration timeout) throws SQLException {
+  /**
+   * For each contract name in the array, wakes another random idle worker that runs that contract.
+   */
+  public static Statement notifyOnePerElement(Param<String[]> contracts) {
+    Field<String> contract = field(name("contract_name"), SQLDataType.VARCHAR);
+    Table<?> wanted =
+        select(contract, count().as("jobs"))
+            .from(table("unnest({0})", contracts).as("given", "contract_name"))
+            .groupBy(contract)
+            .asTable("wanted");
+    Table<?> chosen =
+        select(WORKER.WORKER_ID)
+            .from(WORKER)
+            .where(IS_IDLE)
+            .and(contract.eq(any(WORKER.CONTRACTS)))
+            .orderBy(SessionSettings.function("random", SQLDataType.DOUBLE))
+            .limit(field(name("wanted", "jobs"), SQLDataType.INTEGER))
+            .asTable("chosen");
+    return Statement.of(
+        select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
+            .from(wanted, lateral(chosen)));
+  }
+
+  private static Field<?> send(Field<String> payload) {
+    return SessionSettings.function("pg_notify", SQLDataType.OTHER, inline(CHANNEL), payload);
+  }
+
+  /** Waits for notifications on a dedicated connection, and returns their payloads. */
+  public static List<String> await(Connection listening, Duration timeout) throws SQLException {
     var notifications =
         listening
             .unwrap(PGConnection.class)
             .getNotifications(Math.toIntExact(Math.max(1, timeout.toMillis())));
-    return notifications == null ? 0 : notifications.length;
+    return notifications == null
+        ? List.of()
+        : Stream.of(notifications).map(PGNotification::getParameter).toList();
   }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 
 /** Creates daemon threads and provides uninterruptible waits. */
 public final class Threads {
@@ -82,6 +83,15 @@ public final class Threads {
   /** Parks the current thread. Returns early on interrupt, and preserves the flag. */
   public static void pause(Duration pause) {
     LockSupport.parkNanos(pause.toNanos());
+  }
+
+  /** Acquires a lock on a thread that the library owns. Returns false on timeout or interrupt. */
+  public static boolean tryLock(ReentrantLock lock, Duration timeout) {
+    try {
+      return lock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      return false; // restoring the flag would make the caller's loop spin
+    }
   }
 
   /** Waits uninterruptibly for a latch. Returns false on timeout. */

@@ -38,8 +38,6 @@ final class CompletionLoop {
 
   private static final int BATCH = 100;
 
-  private static final int MAX_CALLS = 3;
-
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
   private final WorkerContext context;
@@ -69,7 +67,7 @@ final class CompletionLoop {
         new CompletionEvents(config.store(), config.contracts().withCompletionHandler());
     this.dispatcher = new StoreConnection(config.dispatcherDataSource());
     this.mayDeliver = mayDeliver;
-    this.maxCalls = PoolSize.forCallbacks(config, MAX_CALLS);
+    this.maxCalls = PoolSize.forCallbacks(config);
     this.callbackPool = callbackPool;
     this.timeout = timeout.toNanos();
   }

@@ -29,6 +29,9 @@ final class DefaultWorker implements Worker {
   /** A worker that has been busy for this long stops requesting notifications. */
   private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** The number of consecutive claims after which claims get their own connection. */
+  private static final int LOAD_STREAK = 4;
+
   private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -56,13 +59,19 @@ final class DefaultWorker implements Worker {
   private volatile boolean timedOut;
   private boolean draining;
 
+  /** Consecutive claims without an empty poll or a long wait. Confined to the claim thread. */
+  private int streak;
+
+  private long claimedAt = System.nanoTime();
+
   private DefaultWorker(WorkerContext context) {
     this.context = context;
     this.config = context.config();
     this.engine = new Engine(context, true, this::wakeCompletions, this::wake);
     this.claimer = new Claimer(engine, new FairScheduler(System::nanoTime));
     this.loop = new Loop("claims", "Claiming jobs", this::iterate, engine::endClaiming);
-    this.heartbeat = new Heartbeat(config, this::isWaitingForJobs, this::wake);
+    this.heartbeat =
+        new Heartbeat(config, engine.connections().heartbeat(), this::isWaitingForJobs, this::wake);
     this.reconciling = new ReconciliationLoop(context, this::mayClaim, stop.token());
     this.completions =
         new CompletionLoop(
@@ -98,6 +107,7 @@ final class DefaultWorker implements Worker {
     context.attempts().releaseOverdue();
     engine.open();
     if (!mayClaim()) {
+      engine.connections().releaseBorrowed();
       isIdle = false;
       return RECHECK_NANOS;
     }
@@ -107,10 +117,14 @@ final class DefaultWorker implements Worker {
     }
     Found found = claimer.claim(Integer.MAX_VALUE);
     hasPolled = true;
+    trackLoad(found);
     if (found == Found.NOTHING) {
       idleAt = System.nanoTime();
       isIdle = true;
       long pause = Math.min(polling.next(), claimer.nanosUntilNextDue());
+      if (pause > BUSY_NANOS) {
+        engine.connections().releaseBorrowed();
+      }
       return context.attempts().hasPrefetched() ? Math.min(pause, Claimer.SLOT_WAIT_NANOS) : pause;
     }
     isIdle = false;
@@ -119,6 +133,16 @@ final class DefaultWorker implements Worker {
       claimer.awaitCapacity();
     }
     return 0;
+  }
+
+  private void trackLoad(Found found) {
+    if (found == Found.WORK) {
+      claimedAt = System.nanoTime();
+      streak = Math.min(LOAD_STREAK, streak + 1);
+    } else if (found == Found.NOTHING || System.nanoTime() - claimedAt > BUSY_NANOS) {
+      streak = 0;
+    }
+    engine.connections().setUnderLoad(streak == LOAD_STREAK);
   }
 
   /** The worker claims nothing while a connection is missing or a loop is failing or blocked. */

@@ -16,18 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the four connections, the lease renewer and the outcome writer of one background worker or
- * one {@code runOnce} call. Thread-safe.
+ * Owns the connections, the lease renewer and the outcome writer of one background worker or one
+ * {@code runOnce} call. Thread-safe.
  */
 final class Engine {
 
   private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
   private final WorkerContext context;
-  private final StoreConnection runtime;
-  private final StoreConnection dispatcher;
-  private final StoreConnection outcomeConnection;
-  private final StoreConnection renewal;
+  private final Connections connections;
   private final OutcomeWriter outcomes;
   private final LeaseRenewer renewer;
   private final RunStats stats = new RunStats();
@@ -51,36 +48,29 @@ final class Engine {
     this.isBackground = isBackground;
     this.onCompletion = onCompletion;
     this.onReady = onReady;
-    this.runtime = new StoreConnection(config.runtimeDataSource());
-    this.dispatcher = new StoreConnection(config.dispatcherDataSource());
-    this.outcomeConnection = new StoreConnection(config.runtimeDataSource());
-    this.renewal = new StoreConnection(config.runtimeDataSource());
-    this.outcomes = new OutcomeWriter(context.leases(), outcomeConnection, isBackground);
-    this.renewer = new LeaseRenewer(this, context.leases(), renewal);
+    this.connections = new Connections(config);
+    this.outcomes = new OutcomeWriter(context.leases(), connections.main(), isBackground);
+    this.renewer = new LeaseRenewer(this, context.leases());
   }
 
   /**
-   * Opens the claim thread's connections. The first call also opens those of the other threads, so
-   * that no lease is acquired without a connection to renew it.
+   * Opens the main connection and starts the loops, so that no lease is acquired without a
+   * connection to renew it.
    */
   void open() throws SQLException {
-    runtime.open();
-    dispatcher.open();
+    if (!connections.main().isOpen()) {
+      connections.main().open();
+    }
     if (!started) {
-      outcomeConnection.open();
-      renewal.open();
       loops().forEach(Loop::start);
       started = true;
     }
   }
 
-  /** Whether all connections are open and all loops are healthy. */
+  /** Whether the main connection is open and all loops are healthy. */
   boolean isHealthy() {
     return started
-        && runtime.isOpen()
-        && dispatcher.isOpen()
-        && outcomeConnection.isOpen()
-        && renewal.isOpen()
+        && connections.main().isOpen()
         && issue().isEmpty()
         && loops().stream().noneMatch(Loop::hasDied);
   }
@@ -104,12 +94,16 @@ final class Engine {
 
   /** Returns the claim thread's runtime connection. */
   StoreConnection runtime() {
-    return runtime;
+    return connections.forClaims();
   }
 
   /** Returns the claim thread's dispatcher connection. */
   StoreConnection dispatcher() {
-    return dispatcher;
+    return connections.forPolls();
+  }
+
+  Connections connections() {
+    return connections;
   }
 
   RunStats stats() {
@@ -201,11 +195,9 @@ final class Engine {
 
   /** Closes the claim thread's connections. Must be called on that thread. */
   void endClaiming() {
-    runtime.close();
-    dispatcher.close();
-    if (!started) {
-      outcomeConnection.close();
-      renewal.close();
+    connections.releaseBorrowed();
+    if (!started || outcomes.isClosed()) {
+      connections.main().close();
     }
   }
 

@@ -8,6 +8,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -58,13 +59,19 @@ final class Heartbeat {
    * @param isWaitingForJobs whether the worker wants notifications of new jobs
    * @param onWake called when jobs may be available or the drain request has changed
    */
-  Heartbeat(WorkerConfig config, BooleanSupplier isWaitingForJobs, Runnable onWake) {
+  Heartbeat(
+      WorkerConfig config,
+      StoreConnection connection,
+      BooleanSupplier isWaitingForJobs,
+      Runnable onWake) {
     this.store = config.store();
-    this.connection = new StoreConnection(config.runtimeDataSource());
+    this.connection = connection;
     this.self =
         new WorkerSql.Identity(
             config.workerId(),
             config.name(),
+            config.contracts().names(),
+            config.heartbeatInterval(),
             config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
     this.config = config;
     this.isWaitingForJobs = isWaitingForJobs;
@@ -96,9 +103,9 @@ final class Heartbeat {
     if (!config.useNotifications()) {
       return Math.min(LISTEN_TIMEOUT.toNanos(), nextHeartbeatAt - System.nanoTime());
     }
-    int received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
-    limit.received(received);
-    if (received > 0) {
+    List<String> received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
+    limit.received(received.size());
+    if (received.contains(WakeSql.ALL_WORKERS) || received.contains(self.workerId().toString())) {
       onWake.run();
     }
     return 0;
@@ -108,7 +115,9 @@ final class Heartbeat {
     long sentAt = System.nanoTime();
     WorkerSql.HeartbeatResult result =
         connection.inOneRoundTrip(
-            c -> WorkerSql.sendHeartbeat(c, store, self, notify, config.useNotifications()));
+            c ->
+                WorkerSql.sendHeartbeat(
+                    c, store, self, notify, isNotified, config.useNotifications()));
     StoreCheck.require(result.store(), store);
 
     nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success

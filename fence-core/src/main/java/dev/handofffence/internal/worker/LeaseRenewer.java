@@ -4,7 +4,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Lease;
 import dev.handofffence.internal.dispatch.Leases;
-import dev.handofffence.internal.jdbc.StoreConnection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews an engine's leases in batches on a dedicated connection. A second thread, which never
+ * Renews an engine's leases in batches without depending on the pool. A second thread, which never
  * accesses the database, cancels attempts whose lease has expired.
  */
 final class LeaseRenewer {
@@ -23,20 +22,19 @@ final class LeaseRenewer {
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A renewal is retried on a new connection after 1/4 of the shortest remaining lease. */
+  /** A renewal is retried on another connection after 1/4 of the shortest remaining lease. */
   private static final int TIMEOUT_DIVISOR = 4;
 
   private final Engine engine;
   private final Leases leases;
-  private final StoreConnection connection;
-  private final Loop renewal = new Loop("leases", "Renewing leases", this::renew, this::end);
+
+  private final Loop renewal = new Loop("leases", "Renewing leases", this::renew, () -> {});
   private final Loop watching =
       new Loop("lease-expiry", "Checking lease expiry", this::watch, () -> {});
 
-  LeaseRenewer(Engine engine, Leases leases, StoreConnection connection) {
+  LeaseRenewer(Engine engine, Leases leases) {
     this.engine = engine;
     this.leases = leases;
-    this.connection = connection;
   }
 
   List<Loop> loops() {
@@ -50,7 +48,7 @@ final class LeaseRenewer {
   }
 
   private long renew() throws SQLException {
-    connection.open();
+
     long now = System.nanoTime();
     List<Attempt> held = engine.attempts(attempt -> attempt.hasLease(now));
     List<Attempt> due =
@@ -77,8 +75,9 @@ final class LeaseRenewer {
     long shortest = due.stream().mapToLong(a -> a.leaseEndsAt() - sentAt).min().orElse(0);
     List<Claim> claims = due.stream().map(Attempt::claim).toList();
     List<@Nullable Lease> renewed =
-        connection.inOneRoundTrip(
-            Duration.ofNanos(shortest / TIMEOUT_DIVISOR), c -> leases.renew(c, claims));
+        engine
+            .connections()
+            .onAny(Duration.ofNanos(shortest / TIMEOUT_DIVISOR), c -> leases.renew(c, claims));
     for (int i = 0; i < due.size(); i++) {
       Lease lease = renewed.get(i);
       if (lease == null) {
@@ -121,9 +120,5 @@ final class LeaseRenewer {
 
   private boolean withdraw(Attempt attempt) {
     return engine.context().attempts().withdraw(attempt);
-  }
-
-  private void end() {
-    connection.close();
   }
 }

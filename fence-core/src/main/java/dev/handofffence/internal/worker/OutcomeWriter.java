@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records attempt outcomes in batches on a dedicated thread and connection.
+ * Records attempt outcomes in batches on a dedicated thread.
  *
  * <p>Outcomes are buffered for up to 5 ms; an urgent outcome flushes the buffer. An outcome that
  * the database skips or rejects is retried individually.
@@ -87,6 +87,10 @@ final class OutcomeWriter {
 
   Loop loop() {
     return loop;
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   /** Queues an outcome. Blocks and retries if the JVM is out of memory. */
@@ -245,8 +249,8 @@ final class OutcomeWriter {
 
   /** Outcomes that arrive after shutdown are dropped. */
   private void end() {
-    connection.close();
     closed = true;
+    connection.close();
     dropRest();
   }
 

@@ -16,8 +16,13 @@ final class PoolSize {
 
   private static final Logger LOG = LoggerFactory.getLogger(PoolSize.class);
 
-  /** One runtime connection each for claims, outcomes, lease renewals and heartbeats. */
-  static final int WORKER_CONNECTIONS = 4;
+  /** See {@link Connections}. */
+  private static final int HELD_WHEN_IDLE = 2;
+
+  private static final int HELD_UNDER_LOAD = 3;
+
+  /** The fewest callback slots that leave one for another scope and one for another contract. */
+  private static final int MIN_CALLBACKS = 4;
 
   /** The size getters of HikariCP, Commons DBCP, Tomcat and c3p0. */
   private static final List<String> GETTERS =
@@ -32,16 +37,16 @@ final class PoolSize {
    */
   static void check(WorkerConfig config) {
     OptionalInt size = of(config.runtimeDataSource());
-    int kept = kept(config);
+    int kept = HELD_UNDER_LOAD;
     int wanted = kept + config.concurrency();
     if (size.isPresent() && size.getAsInt() <= kept) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
-          "the maximum pool size is %d, but a worker holds %d connections; increase it to %d"
+          "the maximum pool size is %d, but a worker holds up to %d connections; increase it to %d"
               .formatted(size.getAsInt(), kept, wanted));
     } else if (size.isPresent() && size.getAsInt() < wanted) {
       LOG.warn(
-          "The maximum pool size is {}. This worker holds {} connections, and each of its {}"
+          "The maximum pool size is {}. This worker holds up to {} connections, and each of its {}"
               + " executors needs one for its handoff. Increase the pool size to {} or lower the concurrency.",
           size.getAsInt(),
           kept,
@@ -50,26 +55,25 @@ final class PoolSize {
     }
   }
 
-  private static int kept(WorkerConfig config) {
-    boolean isShared = config.runtimeDataSource() == config.dispatcherDataSource();
-    return isShared ? WORKER_CONNECTIONS + 1 : WORKER_CONNECTIONS;
+  /**
+   * Returns the maximum number of concurrent completion callbacks. Each holds a connection, and
+   * half of the spare connections are left for executors and the application.
+   */
+  static int forCallbacks(WorkerConfig config) {
+    int max = Math.max(MIN_CALLBACKS, config.concurrency());
+    OptionalInt size = of(config.runtimeDataSource());
+    return size.isEmpty()
+        ? max
+        : Math.max(1, Math.min(max, (size.getAsInt() - HELD_WHEN_IDLE) / 2));
   }
 
   /**
-   * Returns the maximum number of concurrent completion callbacks. Each holds a connection, and
-   * half of the spare connections are left for executors.
+   * Limits the default concurrency to a third of the pool, which leaves the application a reserve
+   * even if all handoffs and callbacks block.
    */
-  static int forCallbacks(WorkerConfig config, int max) {
-    OptionalInt size = of(config.runtimeDataSource());
-    return size.isEmpty() ? max : Math.max(1, Math.min(max, (size.getAsInt() - kept(config)) / 2));
-  }
-
-  /** Reduces the concurrency to fit a pool that also serves the dispatcher. */
   static int fitting(DataSource runtime, int wanted) {
     OptionalInt size = of(runtime);
-    return size.isEmpty()
-        ? wanted
-        : Math.max(1, Math.min(wanted, size.getAsInt() - WORKER_CONNECTIONS - 1));
+    return size.isEmpty() ? wanted : Math.max(1, Math.min(wanted, size.getAsInt() / 3));
   }
 
   /** Returns the maximum pool size, or empty if it is unknown or unlimited. */

@@ -37,6 +37,10 @@ final class Registrations {
     return byKey.get(new Key(name, version));
   }
 
+  List<String> names() {
+    return byKey.keySet().stream().map(Key::name).distinct().toList();
+  }
+
   boolean hasReconcilers() {
     return !reconciled.isEmpty();
   }

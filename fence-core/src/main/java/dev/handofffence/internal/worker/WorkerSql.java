@@ -27,6 +27,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -41,6 +42,8 @@ final class WorkerSql {
   private static final Param<String> DISPLAY_NAME = param("display_name", SQLDataType.VARCHAR);
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
   private static final Param<Boolean> IDLE = param("idle", SQLDataType.BOOLEAN);
+  private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
+  private static final Param<Long> INTERVAL = param("interval_micros", SQLDataType.BIGINT);
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
@@ -57,6 +60,9 @@ final class WorkerSql {
   private static final Script LISTEN = Script.of(WakeSql.LISTEN);
   private static final Script UNLISTEN = Script.of(WakeSql.UNLISTEN);
 
+  /** A worker that stops being idle may have received a notification that it cannot act on. */
+  private static final Script WAKE_OTHERS = Script.of(WakeSql.notifyOnePerElement(CONTRACTS));
+
   private WorkerSql() {}
 
   /**
@@ -64,7 +70,8 @@ final class WorkerSql {
    *
    * @param ttl how long after a heartbeat the worker counts as alive
    */
-  record Identity(UUID workerId, String displayName, Duration ttl) {}
+  record Identity(
+      UUID workerId, String displayName, List<String> contracts, Duration interval, Duration ttl) {}
 
   /**
    * The result of a heartbeat.
@@ -78,15 +85,24 @@ final class WorkerSql {
    * Inserts or updates the worker's row. Requires autocommit mode.
    *
    * @param idle whether enqueues should send notifications
+   * @param wasIdle the previous value of {@code idle}
    * @param listens whether to execute LISTEN
    */
   static HeartbeatResult sendHeartbeat(
-      Connection connection, StoreIdentity store, Identity self, boolean idle, boolean listens)
+      Connection connection,
+      StoreIdentity store,
+      Identity self,
+      boolean idle,
+      boolean wasIdle,
+      boolean listens)
       throws SQLException {
     RoundTrip roundTrip =
         new RoundTrip()
             .add(PREAMBLE, new Binds())
             .add(HEARTBEAT, binds(store, self).set(IDLE, idle));
+    if (wasIdle && !idle) {
+      roundTrip.add(WAKE_OTHERS, binds(store, self));
+    }
     if (listens) {
       roundTrip.add(LISTEN, new Binds());
     }
@@ -102,6 +118,7 @@ final class WorkerSql {
     new RoundTrip()
         .add(PREAMBLE, new Binds())
         .add(DEREGISTER, binds(store, self))
+        .add(WAKE_OTHERS, binds(store, self))
         .add(UNLISTEN, new Binds())
         .send(connection, null);
   }
@@ -110,6 +127,8 @@ final class WorkerSql {
     return StoreSql.bind(new Binds(), store)
         .set(WORKER_ID, self.workerId())
         .set(DISPLAY_NAME, self.displayName())
+        .set(CONTRACTS, self.contracts().toArray(String[]::new))
+        .set(INTERVAL, self.interval().toNanos() / 1_000)
         .set(TTL, self.ttl().toNanos() / 1_000);
   }
 
@@ -117,12 +136,20 @@ final class WorkerSql {
 
     return Statement.ofRows(
         insertInto(WORKER)
-            .columns(WORKER.WORKER_ID, WORKER.DISPLAY_NAME, WORKER.EPOCH, WORKER.IDLE_UNTIL)
+            .columns(
+                WORKER.WORKER_ID,
+                WORKER.DISPLAY_NAME,
+                WORKER.EPOCH,
+                WORKER.CONTRACTS,
+                WORKER.HEARTBEAT_INTERVAL,
+                WORKER.IDLE_UNTIL)
             .select(
                 select(
                         WORKER_ID,
                         DISPLAY_NAME,
                         EPOCH,
+                        CONTRACTS,
+                        Times.ofMicros(INTERVAL),
                         when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NEVER))
                     .from(STORE)
                     .where(StoreSql.IS_USABLE))

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PoolSizeTest {
 
   @ParameterizedTest
-  @CsvSource({"5, 1", "8, 2", "9, 2", "10, 3", "100, 3"})
+  @CsvSource({"5, 1", "8, 3", "10, 4", "100, 16"})
   void stuckCallbacks_leaveHalfOfTheConnectionsForExecutors(int size, int max) {
     try (Store store = new Store();
         HikariDataSource pool = new HikariDataSource()) {
@@ -22,13 +22,13 @@ class PoolSizeTest {
       Worker.Builder worker =
           store
               .builder(pool)
+              .concurrency(16)
               .register(
                   Body.executor(
                       Store.definition(ProviderSafety.IDEMPOTENT),
                       work -> WorkExit.succeeded("sent")));
 
-      assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config(), 3))
-          .isEqualTo(max);
+      assertThat(PoolSize.forCallbacks(((WorkerBuilder) worker).context().config())).isEqualTo(max);
     }
   }
 }

@@ -3,14 +3,11 @@ package dev.handofffence.cli;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(name = "status", description = "Shows the store ID, the epoch, and worker and job counts.")
 final class StatusCommand extends StoreCommand {
-
-  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
 
   @Override
   public Integer call() throws SQLException {
@@ -23,7 +20,7 @@ final class StatusCommand extends StoreCommand {
             RolesSql.hasRestrictedRoles(database.dataSource()) ? "restricted" : "single",
             workers.stream()
                 .filter(worker -> worker.stoppedAt().isEmpty())
-                .filter(worker -> worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) < 0)
+                .filter(worker -> !worker.isLost())
                 .count(),
             operator().scopes().size(),
             count("READY"),

@@ -1,7 +1,6 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.WorkerView;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import picocli.CommandLine.Command;
@@ -23,9 +22,6 @@ final class WorkerCommands {
   @Command(name = "list", description = "Lists workers, most recent heartbeat first.")
   static final class ListWorkers extends StoreCommand {
 
-    /** Four default heartbeat intervals. */
-    private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
-
     @Override
     public Integer call() {
       Rows rows = Rows.of("worker", "state", "started", "heartbeatAge", "epoch", "id");
@@ -45,7 +41,7 @@ final class WorkerCommands {
     private static String state(WorkerView worker) {
       if (worker.stoppedAt().isPresent()) {
         return "stopped";
-      } else if (worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) > 0) {
+      } else if (worker.isLost()) {
         return "lost";
       }
       return worker.drainRequestedAt().isPresent() ? "draining" : "running";

@@ -99,7 +99,7 @@ final class NeedsAttentionPage {
     List<List<Object>> rows =
         context.operator().workers().stream()
             .filter(worker -> worker.stoppedAt().isEmpty())
-            .filter(worker -> WorkersPage.isLost(worker) || worker.drainRequestedAt().isPresent())
+            .filter(worker -> worker.isLost() || worker.drainRequestedAt().isPresent())
             .map(NeedsAttentionPage::worker)
             .toList();
     if (!rows.isEmpty()) {

@@ -1,7 +1,6 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.WorkerView;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -9,9 +8,6 @@ import java.util.UUID;
 
 /** Lists, drains and resumes workers. */
 final class WorkersPage {
-
-  /** Four default heartbeat intervals. */
-  private static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(60);
 
   private static final String WORKER = "worker";
   private static final String DRAIN = "drain";
@@ -22,10 +18,6 @@ final class WorkersPage {
     this.context = context;
   }
 
-  static boolean isLost(WorkerView worker) {
-    return worker.stoppedAt().isEmpty() && worker.sinceHeartbeat().compareTo(HEARTBEAT_TIMEOUT) > 0;
-  }
-
   static Html pill(WorkerView worker) {
     String state = state(worker);
     return Labels.pill(state, state);
@@ -34,7 +26,7 @@ final class WorkersPage {
   private static String state(WorkerView worker) {
     if (worker.stoppedAt().isPresent()) {
       return "stopped";
-    } else if (isLost(worker)) {
+    } else if (worker.isLost()) {
       return "lost";
     }
     return worker.drainRequestedAt().isPresent() ? "draining" : "running";

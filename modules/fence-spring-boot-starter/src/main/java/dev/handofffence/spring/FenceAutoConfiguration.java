@@ -110,6 +110,8 @@ class FenceAutoConfiguration {
     WorkerSettings settings = properties.worker();
     Optional.ofNullable(settings.concurrency()).ifPresent(worker::concurrency);
     Optional.ofNullable(settings.name()).ifPresent(worker::name);
+    Optional.ofNullable(settings.heartbeatInterval()).ifPresent(worker::heartbeatInterval);
+    Optional.ofNullable(settings.stallThreshold()).ifPresent(worker::stallThreshold);
     Optional.ofNullable(properties.dispatcher())
         .filter(Credentials::isUsable)
         .map(fenceDatabase::as)

@@ -21,8 +21,6 @@ final class FenceEndpoint {
   /** The queue lag above which a job is reported as overdue. */
   private static final Duration OVERDUE = Duration.ofMinutes(1);
 
-  private static final Duration ALIVE = Duration.ofMinutes(1);
-
   private final @Nullable Worker worker;
   private final @Nullable WorkOperator operator;
 
@@ -61,7 +59,7 @@ final class FenceEndpoint {
   }
 
   private static boolean isAlive(WorkerView each) {
-    return each.stoppedAt().isEmpty() && each.sinceHeartbeat().compareTo(ALIVE) < 0;
+    return each.stoppedAt().isEmpty() && !each.isLost();
   }
 
   private static List<Map<String, Object>> summarize(

@@ -49,14 +49,19 @@ record FenceProperties(
    * Worker settings.
    *
    * @param enabled Whether to run a worker in this process.
-   * @param concurrency Maximum concurrent attempts. Defaults to four per processor, limited by the
-   *     connection pool size.
+   * @param concurrency Maximum concurrent attempts. Defaults to four per processor, but at most a
+   *     third of the connection pool.
    * @param name Worker name shown to operators. Defaults to the process ID.
+   * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
+   * @param stallThreshold Time without progress after which the worker is stalled and a completion
+   *     callback times out. Defaults to 60 s.
    */
   record WorkerSettings(
       @DefaultValue("true") boolean enabled,
       @Nullable Integer concurrency,
-      @Nullable String name) {}
+      @Nullable String name,
+      @Nullable Duration heartbeatInterval,
+      @Nullable Duration stallThreshold) {}
 
   /**
    * Timeouts for handoff transactions that the library begins.

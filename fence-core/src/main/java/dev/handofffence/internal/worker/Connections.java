@@ -1,0 +1,87 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.jdbc.StoreConnection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assigns a worker's statements to connections. Two are held permanently: the main connection,
+ * which records outcomes, and the heartbeat's. Under load, claims move from the main connection to
+ * a borrowed one, so that their commits overlap with those of outcomes. Thread-safe.
+ */
+final class Connections {
+
+  private final DataSource runtime;
+  private final StoreConnection main;
+  private final StoreConnection heartbeat;
+  private final StoreConnection borrowed;
+
+  /** Null if the dispatcher uses the queue's data source. */
+  private final @Nullable StoreConnection dispatcher;
+
+  private volatile boolean isUnderLoad;
+
+  Connections(WorkerConfig config) {
+    this.runtime = config.runtimeDataSource();
+    this.main = new StoreConnection(runtime);
+    this.heartbeat = new StoreConnection(runtime);
+    this.borrowed = new StoreConnection(runtime);
+    this.dispatcher =
+        config.dispatcherDataSource() == runtime
+            ? null
+            : new StoreConnection(config.dispatcherDataSource());
+  }
+
+  StoreConnection main() {
+    return main;
+  }
+
+  StoreConnection heartbeat() {
+    return heartbeat;
+  }
+
+  /** Returns the runtime connection for the claim thread's next round trip. */
+  StoreConnection forClaims() {
+    return isUnderLoad ? borrowed : main;
+  }
+
+  /** Returns the dispatcher connection for the claim thread's next round trip. */
+  StoreConnection forPolls() {
+    return dispatcher == null ? forClaims() : dispatcher;
+  }
+
+  void setUnderLoad(boolean value) {
+    isUnderLoad = value;
+    if (!value) {
+      borrowed.close();
+    }
+  }
+
+  /** Returns the claim thread's connections to their pools. */
+  void releaseBorrowed() {
+    setUnderLoad(false);
+    if (dispatcher != null) {
+      dispatcher.close();
+    }
+  }
+
+  /**
+   * Runs a round trip on either held connection. Uses the pool only if both are lost or blocked.
+   */
+  <T> T onAny(Duration timeout, SqlFunction<T> statements) throws SQLException {
+    for (StoreConnection held : List.of(main, heartbeat)) {
+      Optional<T> result = held.ifAvailable(timeout, statements);
+      if (result.isPresent()) {
+        return result.get();
+      }
+    }
+    try (StoreConnection extra = new StoreConnection(runtime)) {
+      return extra.inOneRoundTrip(timeout, statements);
+    }
+  }
+}

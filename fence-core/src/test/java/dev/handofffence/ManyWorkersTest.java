@@ -1,0 +1,80 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.CountingConnections;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Idle workers do not compete for a new job. */
+@Timeout(300)
+class ManyWorkersTest {
+
+  private static final int WORKERS = 20;
+  private static final int JOBS = 30;
+
+  @AutoClose private final SingleRoleDatabase database = new SingleRoleDatabase();
+
+  @Test
+  void twentyWorkersAtTenJobsPerSecond_needAtMostThreeClaimStatementsPerJob() throws Exception {
+    DSLContext db = DSL.using(database.dataSource(), SQLDialect.POSTGRES);
+    // A statement trigger also counts the claims that find no job.
+    db.execute(
+        """
+        CREATE SEQUENCE public.claims;
+        CREATE FUNCTION public.count_claim() RETURNS trigger LANGUAGE plpgsql AS $$
+        BEGIN PERFORM nextval('public.claims'); RETURN NULL; END $$;
+        CREATE TRIGGER count_claim AFTER INSERT ON durable.permit EXECUTE FUNCTION public.count_claim()
+        """);
+    WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
+    CountingConnections connections = new CountingConnections(database.dataSource());
+    CountDownLatch sent = new CountDownLatch(JOBS);
+    Worker.Builder builder =
+        Worker.builder(WorkQueue.of(connections))
+            .concurrency(4)
+            .register(
+                new Application.Executor<>(
+                    contract,
+                    work -> {
+                      sent.countDown();
+                      return WorkExit.succeeded("sent");
+                    }));
+    int opened = connections.opened();
+    List<Worker> workers = Stream.generate(builder::start).limit(WORKERS).toList();
+    try {
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(5))
+          .until(
+              () ->
+                  db.fetch("SELECT 1 FROM durable.worker WHERE idle_until > now()").size()
+                      == WORKERS);
+      assertThat(connections.opened() - opened).isEqualTo(2 * WORKERS);
+
+      WorkQueue queue = WorkQueue.of(database.dataSource());
+      for (int i = 0; i < JOBS; i++) {
+        queue.enqueueAndCommit(contract.request("order-" + i, "a note"));
+        LockSupport.parkNanos(100_000_000); // the arrival rate
+      }
+      sent.await();
+    } finally {
+      workers.forEach(worker -> worker.drain(Duration.ZERO));
+      workers.forEach(Worker::close);
+    }
+
+    int claims = db.fetchSingle("SELECT last_value FROM public.claims").get(0, int.class);
+
+    assertThat(claims).isLessThanOrEqualTo(3 * JOBS);
+  }
+}
