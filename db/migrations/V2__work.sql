@@ -55,6 +55,25 @@ CREATE TRIGGER scope_no_delete_trg
     BEFORE DELETE OR TRUNCATE ON durable.scope
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 
+-- Above READ COMMITTED, a snapshot can predate an epoch rotation or the disabling of a scope. Locking a row version that
+-- has been replaced raises a serialization failure. A version with xmax = 0 is current, so these hot rows are normally not
+-- locked. Row locks require the UPDATE privilege, which the runtime role lacks.
+CREATE FUNCTION durable.require_current_snapshot(scope_keys bigint[]) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+BEGIN
+    PERFORM FROM durable.store s WHERE s.singleton AND s.xmax <> 0 FOR SHARE;
+    PERFORM FROM durable.scope s WHERE s.scope_key = ANY (scope_keys) AND s.xmax <> 0 FOR SHARE;
+END
+$$;
+
+COMMENT ON FUNCTION durable.require_current_snapshot(bigint[]) IS
+    'Fails with 40001 if the store or a given scope has changed since the snapshot. Acquire the epoch and scope locks first.';
+
 CREATE TABLE durable.contract
 (
     contract_key         bigint      NOT NULL,

@@ -37,6 +37,7 @@ FROM (VALUES
           ('runtime', 'permit', 'SELECT', NULL),
           ('runtime', 'permit', 'UPDATE', 'state settled_at code result'),
           ('runtime', 'read_scope', 'EXECUTE', NULL),
+          ('runtime', 'require_current_snapshot', 'EXECUTE', NULL),
           ('runtime', 'scope', 'INSERT', 'scope_key scope_id'),
           ('runtime', 'scope', 'SELECT', NULL),
           ('runtime', 'scope_key', 'EXECUTE', NULL),

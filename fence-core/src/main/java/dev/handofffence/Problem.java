@@ -16,14 +16,15 @@ public enum Problem {
       "An argument is invalid.",
       "A value is missing, malformed or outside its documented range.",
       "Correct the argument named in the message. No changes were made."),
-  /** DUR101: An active READ COMMITTED read-write transaction is required. */
+  /** DUR101: An active read-write transaction is required. */
   TRANSACTION_REQUIRED(
       "DUR101",
-      "An active READ COMMITTED read-write transaction is required.",
-      "The connection is closed, read-only, in autocommit mode or at another isolation level."
-          + " This code is also used when a method that commits is called inside a transaction.",
-      "Pass the Configuration or Connection of an open READ COMMITTED transaction with "
-          + "autocommit disabled."),
+      "An active read-write transaction is required.",
+      "The transaction has completed, or the connection is closed, read-only or in autocommit mode."
+          + " This code is also used for an unsupported isolation level, and when a method that"
+          + " commits is called inside a transaction.",
+      "Pass the Configuration or Connection of an open transaction. The fence, workers and"
+          + " operator commands require READ COMMITTED."),
   /** DUR102: The request conflicts with an earlier request. */
   IDEMPOTENCY_CONFLICT(
       "DUR102",
@@ -108,7 +109,8 @@ public enum Problem {
       "DUR115",
       "The database is not the configured store.",
       "The connection points to a different database, or the store was replaced.",
-      "Check the JDBC URL, and compare the configured store ID with WorkStore.storeId()."),
+      "Check the JDBC URL, and compare the configured store ID with WorkStore.storeId()."
+          + " There is one store per database, and each store needs its own queue and worker."),
   /** DUR116: The command is not allowed in the job's current state. */
   TRANSITION_REJECTED(
       "DUR116",
@@ -191,6 +193,13 @@ public enum Problem {
       "The transaction was rolled back or is still open, or its status is no longer "
           + "available.",
       "Do not call the provider. Return retryBeforeEffect."),
+
+  /** DUR155: The database is not PostgreSQL. */
+  UNSUPPORTED_DATABASE(
+      "DUR155",
+      "The database is not PostgreSQL.",
+      "The DataSource connects to another database, such as an in-memory one for tests.",
+      "Use PostgreSQL 16 or newer."),
 
   /** DUR400: The durable schema is missing. */
   SCHEMA_MISSING(

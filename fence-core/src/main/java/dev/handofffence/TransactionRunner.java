@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import org.jooq.Configuration;
 import org.jooq.TransactionalCallable;
@@ -29,8 +31,23 @@ public interface TransactionRunner {
    */
   default void flush(Configuration transaction) {}
 
-  /** {@return the transaction bound to the current thread, if any; empty by default} */
+  /**
+   * {@return the current thread's transaction, unless it has already committed or rolled back;
+   * empty by default}
+   */
   default Optional<Configuration> current() {
     return Optional.empty();
+  }
+
+  /**
+   * Returns whether the framework holds a connection that it will not commit, for example in an
+   * after-commit callback. The queue rejects writes on such a connection with DUR101.
+   *
+   * @param connection a connection that was passed to {@link WorkQueue#in}
+   * @return false by default
+   * @throws SQLException if the connection cannot be inspected
+   */
+  default boolean isOutsideTransaction(Connection connection) throws SQLException {
+    return false;
   }
 }

@@ -27,6 +27,11 @@ import org.jooq.Configuration;
  * <p>Rejected requests and an unavailable store (DUR103) cause a {@link FenceException}. Other
  * database errors cause a {@link org.jooq.exception.DataAccessException}.
  *
+ * <p>The caller's transaction may use any isolation level. Above READ COMMITTED, a write fails with
+ * SQLSTATE 40001 if the job, its scope or the epoch has changed since the snapshot; retry the
+ * transaction. A write is rejected with DUR101 if the transaction passed to {@link #in} has
+ * completed.
+ *
  * <p>The documented round trip counts apply to new jobs. Duplicates add one round trip per call,
  * and the first use of a scope or contract adds two.
  */
@@ -57,7 +62,7 @@ public interface WorkQueue {
    * Returns a view that joins a jOOQ transaction. Its changes commit or roll back with that
    * transaction.
    *
-   * @param transaction an open READ COMMITTED transaction
+   * @param transaction an open transaction, not the outer configuration that started it
    * @return a view that is valid until the transaction completes
    */
   WorkQueue in(Configuration transaction);
@@ -66,7 +71,7 @@ public interface WorkQueue {
    * Returns a view that joins a JDBC transaction. Its changes commit or roll back with that
    * transaction.
    *
-   * @param transaction a READ COMMITTED connection with autocommit disabled
+   * @param transaction a connection with autocommit disabled
    * @return a view that is valid until the transaction completes
    */
   WorkQueue in(Connection transaction);
@@ -145,6 +150,10 @@ public interface WorkQueue {
    * Cancels a job in this scope, using the current transaction if there is one. A finished job is
    * left unchanged. If the effect may already have started, the final state depends on the
    * attempt's outcome and the {@link ProviderSafety}.
+   *
+   * <p>Waits for an open handoff of the job. If that handoff is waiting for a row that the caller
+   * has locked, the handoff fails, at the latest after its lock timeout, and the cancellation
+   * succeeds.
    *
    * @param <P> the payload type
    * @param <R> the result type

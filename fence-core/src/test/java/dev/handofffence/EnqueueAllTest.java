@@ -74,16 +74,6 @@ class EnqueueAllTest {
   }
 
   @Test
-  void serializableDataSource_isRejected() {
-    WorkQueue queue =
-        fixture.queue(
-            database.runtimeWith("options=-c default_transaction_isolation=serializable"));
-    assertRejected(
-        Problem.TRANSACTION_REQUIRED,
-        () -> queue.enqueueAllAndCommit(EnqueueFixture.requests(2, "key")));
-  }
-
-  @Test
   void oneRequestInTheCallersTransaction_isOneRoundTrip() throws SQLException {
     fixture.queue().enqueueAndCommit(request("k0", "first use"));
     CountingConnections connections = new CountingConnections(database.runtime());

@@ -13,7 +13,6 @@ import dev.handofffence.fixture.EnqueueFixture;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.UUID;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -239,32 +238,6 @@ class EnqueueTransactionTest {
     assertThat(jobCount()).isEqualTo("0");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"REPEATABLE READ", "SERIALIZABLE"})
-  void otherIsolation_isRejectedWithNothingLockedOrWritten(String level) throws SQLException {
-    queue.enqueueAndCommit(request("k1", "one"));
-    String before = fixture.contents();
-    try (CallerSession caller = CallerSession.open(database)) {
-      caller.execute("SET TRANSACTION ISOLATION LEVEL " + level);
-
-      assertThatThrownBy(() -> enqueue(caller, "k2", "two"))
-          .isInstanceOf(FenceException.class)
-          .hasMessageContaining("DUR101")
-          .hasMessageContaining("isolation level " + level.toLowerCase(Locale.ROOT));
-      assertThatThrownBy(
-              () -> queue.scope("new").in(caller.connection()).enqueue(request("k2", "two")))
-          .hasMessageContaining("DUR101");
-
-      assertThat(caller.scopes()).isEmpty();
-      assertThat(
-              caller.queryValue(
-                  "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"))
-          .isEqualTo("0");
-      caller.commit();
-    }
-    assertThat(fixture.contents()).isEqualTo(before);
-  }
-
   @Test
   void readOnlyTransaction_isRejectedAndStaysUsable() throws SQLException {
     queue.enqueueAndCommit(request("k1", "one"));
@@ -316,7 +289,7 @@ class EnqueueTransactionTest {
     assertThatThrownBy(() -> jooq.transaction(t -> queue.in(t).enqueue(request("k1", "one"))))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR101")
-        .hasMessageContaining("PostgreSQL's driver");
+        .hasMessageContaining("PostgreSQL JDBC driver");
   }
 
   private EnqueueResult enqueue(CallerSession caller, String key, String payload) {

@@ -37,6 +37,7 @@ class EveryProblemTest {
       case WORK_NOT_FOUND -> fixture.fenceAfter("work", "work_id = gen_random_uuid()");
       case REVISION_CONFLICT -> fixture.cancellationOfAnEarlierRevision();
       case SCOPE_NOT_FOUND -> fixture.disablingOfAnUnknownScope();
+      case UNSUPPORTED_DATABASE -> fixture.anotherDatabaseProduct();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
       case EVIDENCE_REQUIRED -> fixture.resolutionWithoutItsResult();

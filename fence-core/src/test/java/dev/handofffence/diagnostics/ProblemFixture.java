@@ -33,7 +33,9 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +82,16 @@ final class ProblemFixture implements AutoCloseable {
     PGSimpleDataSource nowhere = (PGSimpleDataSource) database.runtime();
     nowhere.setDatabaseName("there_is_no_such_database");
     return thrownBy(() -> WorkStore.of(nowhere).check());
+  }
+
+  Problem anotherDatabaseProduct() {
+    Object h2 =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {DataSource.class, Connection.class, DatabaseMetaData.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("getDatabaseProductName") ? "H2" : proxy);
+    return thrownBy(() -> WorkQueue.of((DataSource) h2));
   }
 
   Problem enqueueInADisabledScope() {
@@ -337,7 +349,9 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private Worker.Builder worker(WorkExecutor<?, ?> executor) {
-    return Worker.builder(queue()).dispatcher(database.dispatcher()).register(executor);
+    return Worker.builder(WorkQueue.builder(database.runtime()).epoch(database.epoch()).build())
+        .dispatcher(database.dispatcher())
+        .register(executor);
   }
 
   private OperationResult<HandoffResult> handOff(HandoffFence fence) throws SQLException {

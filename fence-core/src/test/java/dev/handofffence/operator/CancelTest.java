@@ -212,13 +212,6 @@ class CancelTest {
       assertThatThrownBy(() -> cancelIn(autocommit, work))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101");
-      autocommit.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-      autocommit.setAutoCommit(false);
-      assertThatThrownBy(() -> cancelIn(autocommit, work))
-          .isInstanceOf(FenceException.class)
-          .hasMessageContaining("DUR101")
-          .hasMessageContaining("repeatable read");
-      autocommit.rollback();
     }
   }
 

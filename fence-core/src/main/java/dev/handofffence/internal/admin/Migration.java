@@ -38,6 +38,16 @@ final class Migration {
           throw SqlFailure.ofScript("Migrating the schema", sql);
         }
       }
+      // Compared by name, because the enum differs between Flyway versions.
+      if (String.valueOf(e.getErrorCode())
+          .equals("NON_EMPTY_SCHEMA_WITHOUT_SCHEMA_HISTORY_TABLE")) {
+        throw new FenceException(
+            Problem.SCHEMA_INCONSISTENT,
+            "Schema durable contains objects that the library did not create. "
+                + SqlFailure.ONE_STORE
+                + ". Rename the existing schema or use another database.",
+            e);
+      }
       throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway rejected the migrations", e);
     }
   }

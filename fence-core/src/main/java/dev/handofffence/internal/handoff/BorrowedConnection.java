@@ -69,18 +69,7 @@ final class BorrowedConnection implements AutoCloseable {
    * different one each time, so the callback's writes would bypass the fence.
    */
   boolean isPinned() throws SQLException {
-    if (configuration == null) {
-      return true;
-    }
-    Connection again = configuration.connectionProvider().acquire();
-    if (again == null) {
-      return false;
-    }
-    try {
-      return again == connection || again.unwrap(PGConnection.class) == driverConnection();
-    } finally {
-      configuration.connectionProvider().release(again);
-    }
+    return configuration == null || CallersTransaction.isPinned(configuration, connection);
   }
 
   @Override

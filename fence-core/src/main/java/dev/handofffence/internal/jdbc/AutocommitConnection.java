@@ -3,9 +3,12 @@ package dev.handofffence.internal.jdbc;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.sql.TransactionIdSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +54,7 @@ public final class AutocommitConnection {
       CallersTransaction.requireSupportedModes(connection);
       isAutocommit = connection.getAutoCommit();
       if (!isAutocommit) {
+        requireNoPendingWrites(connection);
         connection.setAutoCommit(true);
       }
       return use.apply(connection);
@@ -64,6 +68,21 @@ public final class AutocommitConnection {
         restoreManualCommit(connection);
       }
       close(connection);
+    }
+  }
+
+  /**
+   * A transaction-aware data source returns the application's connection, and enabling autocommit
+   * would commit its transaction. An open transaction alone proves nothing, because pools leave one
+   * behind when they initialize a connection.
+   */
+  private static void requireNoPendingWrites(Connection connection) throws SQLException {
+    if (connection.isWrapperFor(BaseConnection.class)
+        && connection.unwrap(BaseConnection.class).getTransactionState() != TransactionState.IDLE
+        && TransactionIdSql.hasWritten(connection)) {
+      throw CallersTransaction.required(
+          "The DataSource returned a connection with uncommitted changes. Pass that transaction"
+              + " to in(), or give the library the pool instead of a transaction-aware proxy.");
     }
   }
 
@@ -85,6 +104,11 @@ public final class AutocommitConnection {
   }
 
   private static void requireSupportedServer(Connection connection) throws SQLException {
+    String product = connection.getMetaData().getDatabaseProductName();
+    if (!"PostgreSQL".equals(product)) {
+      throw new FenceException(
+          Problem.UNSUPPORTED_DATABASE, "the DataSource connects to " + product);
+    }
     int major = connection.getMetaData().getDatabaseMajorVersion();
     if (major < OLDEST_SERVER) {
       throw new FenceException(

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.jooq.Configuration;
 import org.jooq.ConnectionProvider;
+import org.postgresql.PGConnection;
 
 /** Access to a transaction that the caller manages. */
 public final class CallersTransaction {
@@ -25,6 +26,24 @@ public final class CallersTransaction {
       return use.apply(connection);
     } finally {
       provider.release(connection);
+    }
+  }
+
+  /**
+   * Returns whether a configuration always provides the acquired connection. A plain pool provides
+   * a different one each time, which belongs to no transaction.
+   */
+  public static boolean isPinned(Configuration configuration, Connection acquired)
+      throws SQLException {
+    Connection again = configuration.connectionProvider().acquire();
+    if (again == null) {
+      return false;
+    }
+    try {
+      return again == acquired
+          || again.unwrap(PGConnection.class) == acquired.unwrap(PGConnection.class);
+    } finally {
+      configuration.connectionProvider().release(again);
     }
   }
 

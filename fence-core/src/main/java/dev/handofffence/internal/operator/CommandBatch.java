@@ -70,24 +70,30 @@ final class CommandBatch {
    * @throws dev.handofffence.FenceException DUR118 on a lock timeout
    */
   CommandResult execute(DataSource dataSource) {
+    Binds binds = command.binds(jobs.keySet());
     return LockTimeouts.translate(
         () ->
             OwnTransaction.run(
-                dataSource, operation(), connection -> execute(connection, CommandSql.BEGIN)));
+                dataSource,
+                operation(),
+                connection ->
+                    execute(
+                        connection,
+                        new RoundTrip()
+                            .add(CommandSql.BEGIN, binds)
+                            .add(CommandSql.LOCK_SCOPE, binds))));
   }
 
   /**
    * Executes and records the command in an open transaction.
    *
-   * @param begin {@link CommandSql#BEGIN} or {@link CommandSql#BEGIN_CALLERS}
+   * @param begin the statements to send first; empty if the epoch and the scope are already locked
    */
-  CommandResult execute(Connection transaction, Script begin) throws SQLException {
+  CommandResult execute(Connection transaction, RoundTrip begin) throws SQLException {
     Binds binds = command.binds(jobs.keySet());
     Evaluation evaluation =
         evaluate(
-            new RoundTrip()
-                .add(begin, binds)
-                .add(CommandSql.LOCK_SCOPE, binds)
+            begin
                 .add(DecisionSql.LOCK, binds)
                 .add(CommandSql.READ, binds)
                 .add(DecisionSql.READ, binds)

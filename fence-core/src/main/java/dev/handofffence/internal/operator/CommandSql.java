@@ -72,10 +72,6 @@ final class CommandSql {
                       CommandPreambleSql.SET_SCOPE)
                   .select(StoreSql.plansByKeys())));
 
-  /** Prepares the caller's transaction without changing its timeouts. */
-  static final Script BEGIN_CALLERS =
-      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, CommandPreambleSql.SET_SCOPE)));
-
   /** Prepares a dry run. */
   static final Script PREAMBLE = Script.of(CommandPreambleSql.PREAMBLE);
 

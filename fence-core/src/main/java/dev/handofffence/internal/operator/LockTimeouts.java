@@ -6,13 +6,13 @@ import java.util.function.Supplier;
 import org.jooq.exception.DataAccessException;
 
 /** Translates lock timeouts to DUR118. */
-final class LockTimeouts {
+public final class LockTimeouts {
 
   static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private LockTimeouts() {}
 
-  static <T> T translate(Supplier<T> transaction) {
+  public static <T> T translate(Supplier<T> transaction) {
     try {
       return transaction.get();
     } catch (DataAccessException e) {

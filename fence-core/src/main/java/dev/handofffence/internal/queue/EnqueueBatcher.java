@@ -10,12 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +38,14 @@ final class EnqueueBatcher {
   static final Duration MAX_WAIT = Duration.ofMillis(100);
 
   private static final int MAX_REQUESTS = 100;
+
+  /** Data sources whose connections do not depend on the calling thread. A subclass might. */
+  private static final Set<String> UNROUTED =
+      Set.of(
+          "com.zaxxer.hikari.HikariDataSource",
+          "org.apache.commons.dbcp2.BasicDataSource",
+          "org.apache.tomcat.jdbc.pool.DataSource",
+          "org.postgresql.ds.PGSimpleDataSource");
 
   /** The linger time is the duration of the previous batch divided by this value. */
   private static final int LINGER_DIVISOR = 4;
@@ -69,6 +79,14 @@ final class EnqueueBatcher {
     this.sendBatch = sendBatch;
     this.sendSingle = sendSingle;
     this.maxWaitNanos = maxWait.toNanos();
+  }
+
+  /**
+   * A batch uses its leader's connection, which a routing data source could take from another
+   * tenant's database. JDBC cannot reveal routing, so only known classes qualify.
+   */
+  static boolean supports(DataSource source) {
+    return UNROUTED.contains(source.getClass().getName());
   }
 
   OperationResult<Enqueued> enqueue(NewWork work) {

@@ -3,7 +3,6 @@ package dev.handofffence.internal.queue;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.StoreCheck;
@@ -82,10 +81,7 @@ final class EnqueueCall {
 
   /** Evaluates the checks in the order of protocol section 6. */
   private void resolve(Results found) {
-    String isolation = found.of(EnqueueSql.READ_ISOLATION).single().get(EnqueueSql.ISOLATION);
-    if (!isolation.equals("read committed")) {
-      throw CallersTransaction.required("the transaction has isolation level " + isolation);
-    }
+
     StoreCheck.problem(StoreSql.store(found.of(StoreSql.READ)), store)
         .ifPresentOrElse(
             this::rejectAll, () -> found.of(EnqueueSql.DIAGNOSE).forEach(this::resolve));

@@ -12,7 +12,6 @@ import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static dev.handofffence.internal.sql.SessionSettings.lockShared;
 import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
-import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static dev.handofffence.internal.sql.Times.ofMicros;
 import static dev.handofffence.internal.sql.Times.plusMicros;
 import static org.jooq.impl.DSL.any;
@@ -73,10 +72,6 @@ final class EnqueueSql {
 
   private static final Table<?> EXISTING = existingJob();
 
-  /** At higher isolation levels, a statement's snapshot could predate the locks. */
-  private static final Condition READ_COMMITTED =
-      setting("transaction_isolation").eq(inline("read committed"));
-
   /** The IDs of the inserted jobs, or null if all jobs were inserted. */
   static final Field<UUID[]> INSERTED_IDS =
       field(
@@ -84,7 +79,6 @@ final class EnqueueSql {
               SQLDataType.UUID.array(), REQUEST_COUNT)
           .as("inserted_ids");
 
-  static final Field<String> ISOLATION = setting("transaction_isolation").as("isolation");
   static final Field<Boolean> IS_DISABLED =
       field(
               select(field(SCOPE.DISABLED_AT.isNotNull()))
@@ -122,13 +116,12 @@ final class EnqueueSql {
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue");
 
   private static final Statement RESTORE_SCOPES =
-      Statement.of(
-          select(setLocally(StoreSql.SCOPES, ownSetting(CALLERS_SCOPES))).where(READ_COMMITTED));
+      Statement.of(select(setLocally(StoreSql.SCOPES, ownSetting(CALLERS_SCOPES))));
 
   private static final Statement INSERT_SCOPES = insertScopes();
   private static final Statement INSERT_CONTRACTS = insertContracts();
   private static final Statement INSERT_JOBS = insertJobs();
-  static final Statement READ_ISOLATION = Statement.ofRows(select(ISOLATION));
+
   static final Statement DIAGNOSE = diagnosis();
 
   /** For a transaction that the library starts. */
@@ -160,7 +153,7 @@ final class EnqueueSql {
     insertDelayed = script(INSERT_JOBS);
     insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS, WAKE);
     insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS);
-    diagnose = script(READ_ISOLATION, StoreSql.READ, DIAGNOSE);
+    diagnose = script(StoreSql.READ, DIAGNOSE);
   }
 
   /**
@@ -182,7 +175,7 @@ final class EnqueueSql {
     return results.of(INSERT_JOBS).single();
   }
 
-  /** Reads the isolation level, the store row and the reason each job was not inserted. */
+  /** Reads the store row and the reason each job was not inserted. */
   Results diagnose(Connection connection, StoreIdentity store, List<NewWork> jobs)
       throws SQLException {
     return send(connection, diagnose, bind(store, jobs, RequestTable.IDENTITIES));
@@ -235,8 +228,8 @@ final class EnqueueSql {
             .select(
                 setLocally(StoreSql.SCOPES, SCOPES.cast(SQLDataType.VARCHAR)),
                 StoreSql.EPOCH_LOCK,
-                field(select(count(lockShared(key))).from(keys)))
-            .where(READ_COMMITTED));
+                field(select(count(lockShared(key))).from(keys)),
+                StoreSql.requireCurrentSnapshot(SCOPES)));
   }
 
   /**
@@ -341,13 +334,9 @@ final class EnqueueSql {
         with(eligible, inserted, dispatched).select(INSERTED_IDS).from(dispatched));
   }
 
-  /** Returns the epoch number, or no row if the store, epoch or isolation level is wrong. */
+  /** Returns the epoch number, or no row if the store or epoch is wrong. */
   private static Table<?> expectedStore() {
-    return select(STORE.EPOCH_NO)
-        .from(STORE)
-        .where(StoreSql.IS_USABLE)
-        .and(READ_COMMITTED)
-        .asTable("expected_store");
+    return select(STORE.EPOCH_NO).from(STORE).where(StoreSql.IS_USABLE).asTable("expected_store");
   }
 
   private static Statement insertScopes() {

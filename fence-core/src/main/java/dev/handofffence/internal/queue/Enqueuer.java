@@ -4,7 +4,6 @@ import dev.handofffence.EnqueueResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -16,13 +15,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
 final class Enqueuer {
 
   static final String OPERATION = "Enqueueing a job";
 
-  private static final String READ_ONLY = "25006";
   private static final NamedSavepoint BATCH = NamedSavepoint.of("durable_enqueue_all");
 
   /** Larger payloads are sent separately so that they do not delay other callers. */
@@ -31,32 +30,32 @@ final class Enqueuer {
   private final StoreIdentity store;
   private final DataSource runtime;
   private final RequestEncoder encoder;
-  private final EnqueueBatcher batcher;
+  private final @Nullable EnqueueBatcher batcher;
 
-  Enqueuer(StoreIdentity store, DataSource runtime, int maxPayloadBytes, Duration maxBatchWait) {
+  /** Creates an enqueuer. A null {@code maxBatchWait} disables group commit. */
+  Enqueuer(
+      StoreIdentity store,
+      DataSource runtime,
+      int maxPayloadBytes,
+      @Nullable Duration maxBatchWait) {
     this.store = store;
     this.runtime = runtime;
     this.encoder = new RequestEncoder(store.storeId(), maxPayloadBytes);
     this.batcher =
-        new EnqueueBatcher(
-            jobs -> autocommit(EnqueueSql.SHARED, jobs), this::sendSingle, maxBatchWait);
+        maxBatchWait == null
+            ? null
+            : new EnqueueBatcher(
+                jobs -> autocommit(EnqueueSql.SHARED, jobs), this::sendSingle, maxBatchWait);
   }
 
   /** Enqueues all jobs or none. The transaction remains usable after a rejection. */
   List<EnqueueResult> enqueue(
       Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
     List<NewWork> jobs = encoder.encode(scope, requests);
-    CallersTransaction.require(transaction);
-    try {
-      return jobs.size() <= 1
-          ? sendAll(transaction, EnqueueSql.JOINED, jobs)
-          : BATCH.run(transaction, () -> sendAll(transaction, EnqueueSql.JOINED, jobs));
-    } catch (SQLException e) {
-      if (READ_ONLY.equals(e.getSQLState())) {
-        throw CallersTransaction.required("the transaction is read-only");
-      }
-      throw e;
-    }
+
+    return jobs.size() <= 1
+        ? sendAll(transaction, EnqueueSql.JOINED, jobs)
+        : BATCH.run(transaction, () -> sendAll(transaction, EnqueueSql.JOINED, jobs));
   }
 
   /**
@@ -69,8 +68,9 @@ final class Enqueuer {
     }
     if (jobs.size() == 1) {
       NewWork job = jobs.get(0);
-      boolean batched = job.payload().length <= MAX_BATCHED_BYTES;
-      return List.of((batched ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
+      boolean small = job.payload().length <= MAX_BATCHED_BYTES;
+      return List.of(
+          (batcher != null && small ? batcher.enqueue(job) : sendSingle(job)).orElseThrow());
     }
     return AutocommitConnection.withAnyIsolation(
         runtime,

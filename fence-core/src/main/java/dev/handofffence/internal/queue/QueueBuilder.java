@@ -7,7 +7,6 @@ import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.HandoffTimeouts;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
@@ -24,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 /** The default {@link WorkQueue.Builder}. */
 public final class QueueBuilder implements WorkQueue.Builder {
 
-  private static final String DEFAULT_SCOPE = "default";
   private static final int MEBIBYTE = 1 << 20;
 
   private final DataSource database;
@@ -103,7 +101,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   @Override
   public StoreQueue build() {
-    return new StoreQueue(context(), DEFAULT_SCOPE);
+    return new StoreQueue(context());
   }
 
   private QueueContext context() {
@@ -119,7 +117,10 @@ public final class QueueBuilder implements WorkQueue.Builder {
         FenceSettings.of(database, endpoints).withTimeouts(timeouts),
         new Listeners(listeners),
         maxPayloadBytes,
-        new Enqueuer(store, database, maxPayloadBytes, EnqueueBatcher.MAX_WAIT),
-        new Cancellation(store, database));
+        new Enqueuer(
+            store,
+            database,
+            maxPayloadBytes,
+            EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null));
   }
 }

@@ -2,7 +2,6 @@ package dev.handofffence.internal.queue;
 
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.internal.handoff.FenceSettings;
-import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.store.StoreIdentity;
 import javax.sql.DataSource;
 
@@ -14,5 +13,4 @@ public record QueueContext(
     FenceSettings fences,
     Listeners listener,
     int maxPayloadBytes,
-    Enqueuer enqueuer,
-    Cancellation cancellation) {}
+    Enqueuer enqueuer) {}

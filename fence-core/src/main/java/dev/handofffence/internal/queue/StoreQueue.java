@@ -5,11 +5,9 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.CallersTransaction;
-import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.ScopeKey;
@@ -18,32 +16,33 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import org.jooq.Configuration;
-import org.jspecify.annotations.Nullable;
 
 /** An immutable view of a queue, bound to a scope and optionally to a transaction. */
 public final class StoreQueue implements WorkQueue {
 
-  private static final String FIND_OPERATION = "Finding a job";
+  private static final String DEFAULT_SCOPE = "default";
 
   private final QueueContext context;
   private final String scope;
-  private final @Nullable TransactionAccess transaction;
+  private final boolean scoped;
+  private final QueueTransactions transactions;
 
-  /** Provides the connection of the caller's transaction for the duration of an action. */
-  private interface TransactionAccess {
-    <T> T with(SqlFunction<T> action) throws SQLException;
+  StoreQueue(QueueContext context) {
+    this(context, DEFAULT_SCOPE, false, new QueueTransactions(context));
   }
 
-  StoreQueue(QueueContext context, String scope) {
-    this(context, scope, null);
-  }
-
-  private StoreQueue(QueueContext context, String scope, @Nullable TransactionAccess transaction) {
+  private StoreQueue(
+      QueueContext context, String scope, boolean scoped, QueueTransactions transactions) {
     this.context = context;
     this.scope = scope;
-    this.transaction = transaction;
+    this.scoped = scoped;
+    this.transactions = transactions;
+  }
+
+  /** Returns whether this view was derived with {@link #scope}. */
+  public boolean isScoped() {
+    return scoped;
   }
 
   @Override
@@ -57,41 +56,17 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public WorkQueue in(Configuration tx) {
-    return new StoreQueue(context, scope, of(tx));
+    return new StoreQueue(context, scope, scoped, transactions.in(tx));
   }
 
   @Override
   public WorkQueue in(Connection tx) {
-    return new StoreQueue(
-        context,
-        scope,
-        new TransactionAccess() {
-          @Override
-          public <T> T with(SqlFunction<T> action) throws SQLException {
-            return action.apply(tx);
-          }
-        });
-  }
-
-  private static TransactionAccess of(Configuration tx) {
-    return new TransactionAccess() {
-      @Override
-      public <T> T with(SqlFunction<T> action) throws SQLException {
-        return CallersTransaction.use(tx, action);
-      }
-    };
+    return new StoreQueue(context, scope, scoped, transactions.in(tx));
   }
 
   @Override
   public WorkQueue scope(String name) {
-    return new StoreQueue(context, Identifiers.check("scope", name), transaction);
-  }
-
-  /** Returns the explicitly bound transaction, or else the current thread's transaction. */
-  private Optional<TransactionAccess> current() {
-    return transaction != null
-        ? Optional.of(transaction)
-        : context.transactions().current().map(StoreQueue::of);
+    return new StoreQueue(context, Identifiers.check("scope", name), true, transactions);
   }
 
   @Override
@@ -101,20 +76,18 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public List<EnqueueResult> enqueueAll(List<? extends WorkRequest<?, ?>> requests) {
-    TransactionAccess tx =
-        current()
-            .orElseThrow(
-                () ->
-                    CallersTransaction.required(
-                        "enqueue() requires a transaction. Pass one to in(), or action enqueueAndCommit()."));
-    List<WorkRequest<?, ?>> intercepted = intercept(requests);
-    try {
-      return notifyListeners(
-          intercepted,
-          tx.with(connection -> context.enqueuer().enqueue(connection, scope, intercepted)));
-    } catch (SQLException e) {
-      throw SqlFailure.ofStatement(Enqueuer.OPERATION, e);
+    if (!transactions.isActive()) {
+      throw CallersTransaction.required(
+          "enqueue() requires a transaction on the queue's DataSource that has not completed."
+              + " Start one or pass one to in(). Outside a transaction, including in an"
+              + " after-commit listener, call enqueueAndCommit().");
     }
+    List<WorkRequest<?, ?>> intercepted = intercept(requests);
+    return notifyListeners(
+        intercepted,
+        transactions.join(
+            Enqueuer.OPERATION,
+            connection -> context.enqueuer().enqueue(connection, scope, intercepted)));
   }
 
   @Override
@@ -141,7 +114,7 @@ public final class StoreQueue implements WorkQueue {
   }
 
   private void requireNoTransaction() {
-    if (current().isPresent()) {
+    if (transactions.isActive()) {
       throw CallersTransaction.required(
           "enqueueAndCommit() cannot be called inside a transaction. Use enqueue() to join it.");
     }
@@ -153,41 +126,31 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key) {
-    return row(contract, key).map(row -> WorkReader.read(contract, row));
+    return transactions.read("Finding a job", connection -> find(connection, contract, key));
   }
 
-  private Optional<Row> row(WorkContract<?, ?> contract, String key) {
-    long scopeKey = ScopeKey.of(scope);
-    SqlFunction<Optional<Row>> lookup =
-        connection -> LookupSql.find(connection, scopeKey, key, contract.name());
-    Optional<TransactionAccess> tx = current();
-    if (tx.isEmpty()) {
-      return AutocommitConnection.withAnyIsolation(context.database(), FIND_OPERATION, lookup);
-    }
-    try {
-      return tx.get().with(lookup);
-    } catch (SQLException e) {
-      throw SqlFailure.ofStatement(FIND_OPERATION, e);
-    }
+  private <P, R> Optional<Work<P, R>> find(
+      Connection connection, WorkContract<P, R> contract, String key) throws SQLException {
+    return row(connection, contract, key).map(row -> WorkReader.read(contract, row));
+  }
+
+  private Optional<Row> row(Connection connection, WorkContract<?, ?> contract, String key)
+      throws SQLException {
+    return LookupSql.find(connection, ScopeKey.of(scope), key, contract.name());
   }
 
   @Override
   public <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key) {
-    Optional<Work<P, R>> found = find(contract, key);
-    if (found.isEmpty() || found.get().state().isTerminal()) {
-      return found;
-    }
-    UUID id = found.get().id();
-    Optional<TransactionAccess> tx = current();
-    if (tx.isEmpty()) {
-      context.cancellation().cancel(scope, id);
-    } else {
-      try {
-        tx.get().with(connection -> context.cancellation().cancel(connection, scope, id));
-      } catch (SQLException e) {
-        throw SqlFailure.ofStatement("Canceling a job", e);
-      }
-    }
-    return find(contract, key);
+    return transactions.write(
+        "Canceling a job",
+        scope,
+        connection -> {
+          Optional<Work<P, R>> found = find(connection, contract, key);
+          if (found.isEmpty() || found.get().state().isTerminal()) {
+            return found;
+          }
+          Cancellation.cancel(connection, context.store(), scope, found.get().id());
+          return find(connection, contract, key);
+        });
   }
 }

@@ -18,9 +18,14 @@ import org.postgresql.util.PSQLException;
  */
 public final class SqlFailure {
 
+  /** Explains why a second application cannot create its own store. */
+  public static final String ONE_STORE =
+      "There is one store per database, in schema durable; an unrelated application needs its own database";
+
   private static final String GRANT_HINT =
       "connect as the role configured for this service, and run"
-          + " db/roles/grant-roles.sql after every migration";
+          + " db/roles/grant-roles.sql after every migration. "
+          + ONE_STORE;
 
   /** The explanation and remedy for each SQLSTATE. */
   private static final Map<String, String> HINTS =
@@ -76,7 +81,10 @@ public final class SqlFailure {
     return failed(
         operation,
         "42501",
-        "the role lacks privileges on schema durable. Use a service role of the store:  " + roles,
+        "the role lacks privileges on schema durable. Use a service role of the store: "
+            + roles
+            + ". "
+            + ONE_STORE,
         failure);
   }
 
@@ -92,7 +100,8 @@ public final class SqlFailure {
         operation,
         "42501",
         "the connection must use the role that owns the schema: connect as a member of that role and"
-            + " add options=-c%20role=<owner> to the JDBC URL",
+            + " add options=-c%20role=<owner> to the JDBC URL. "
+            + ONE_STORE,
         failure);
   }
 

@@ -1,12 +1,27 @@
 package dev.handofffence.internal.sql;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.jooq.Field;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** The id of the current transaction, in 64 bits. */
 public final class TransactionIdSql {
 
+  private static final Field<Boolean> IS_ASSIGNED =
+      DSL.field(
+              SessionSettings.function("pg_current_xact_id_if_assigned", SQLDataType.OTHER)
+                  .isNotNull())
+          .as("is_assigned");
+  private static final Statement HAS_WRITTEN = Statement.ofRows(DSL.select(IS_ASSIGNED));
+
   private TransactionIdSql() {}
+
+  /** Returns whether the open transaction has written or locked a row. */
+  public static boolean hasWritten(Connection connection) throws SQLException {
+    return RoundTrip.query(connection, HAS_WRITTEN).single().get(IS_ASSIGNED);
+  }
 
   /** Assigns an id when the transaction has none. */
   public static Field<Long> assigned() {

@@ -107,6 +107,16 @@ public final class StoreSql {
                 Times.ofMicros(LOCK_TIMEOUT))));
   }
 
+  /**
+   * Raises a serialization failure if the transaction's snapshot hides a change to the store or to
+   * one of the scopes. Must follow their locks. Does nothing at READ COMMITTED.
+   */
+  public static Field<Object> requireCurrentSnapshot(Field<Long[]> scopeKeys) {
+    return when(
+        SessionSettings.setting("transaction_isolation").ne(inline("read committed")),
+        DSL.function(name("durable", "require_current_snapshot"), SQLDataType.OTHER, scopeKeys));
+  }
+
   /** Converts the result of {@link #READ}. Returns null if the row is missing. */
   public static @Nullable StoreRecord store(Rows rows) {
     return rows.isEmpty() ? null : rows.get(0).into(new StoreRecord());

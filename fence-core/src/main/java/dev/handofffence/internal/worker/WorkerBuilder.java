@@ -45,6 +45,11 @@ public final class WorkerBuilder implements Worker.Builder {
     if (!(queue.unwrap() instanceof StoreQueue ours)) {
       throw Arguments.invalid("queue.unwrap() must return a queue created by WorkQueue.builder()");
     }
+    if (ours.isScoped()) {
+      throw Arguments.invalid(
+          "queue must not be a view returned by scope(), because a worker runs the jobs of all"
+              + " scopes. There is one store per database; give separate deployments separate databases");
+    }
     this.queueContext = ours.context();
     this.dispatcher = queueContext.database();
     int wanted = SLOTS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();

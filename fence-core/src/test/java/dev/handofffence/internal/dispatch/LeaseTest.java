@@ -1,12 +1,11 @@
 package dev.handofffence.internal.dispatch;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.operator.Cancellation;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -239,9 +238,15 @@ class LeaseTest {
   }
 
   private static void cancel(Connection transaction, UUID work) {
-    assertDone(
-        new Cancellation(store.identity(), store.database.runtime())
-            .cancel(transaction, Store.SCOPE, work));
+    String job = " FROM durable.work WHERE work_id = '" + work + "'";
+    var contract =
+        WorkContract.of(
+            store.database.queryValue("SELECT contract_name" + job),
+            String.class,
+            String.class,
+            ProviderSafety.PROVIDER_KEYED);
+    String key = store.database.queryValue("SELECT idempotency_key" + job);
+    assertThat(store.queue().scope(Store.SCOPE).in(transaction).cancel(contract, key)).isPresent();
   }
 
   private static void leave(String interval, UUID work) {

@@ -9,6 +9,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.PermittedWork;
@@ -23,6 +24,7 @@ import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.At;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -86,8 +88,7 @@ class CommandLeaseTest {
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
 
-      assertRefused(
-          cancellation().cancel(application.connection(), scope, work), Problem.WORK_TERMINAL);
+      assertThat(cancel(fixture.store.queue().in(application.connection()), work)).isPresent();
 
       assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
       assertThat(application.scopes()).isEmpty();
@@ -157,13 +158,20 @@ class CommandLeaseTest {
     assertThat(fixture.store.state(work)).isEqualTo("leased");
   }
 
-  private static Cancellation cancellation() {
-    return new Cancellation(fixture.store.identity(), fixture.store.database.runtime());
+  private Optional<?> cancel(WorkQueue queue, UUID work) {
+    return queue
+        .scope(scope)
+        .cancel(
+            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
+            work.toString());
   }
 
   private Problem refusalOf(StoreIdentity identity, UUID work) {
-    Cancellation application = new Cancellation(identity, fixture.store.database.runtime());
-    return catchThrowableOfType(FenceException.class, () -> application.cancel(scope, work))
-        .problem();
+    WorkQueue queue =
+        WorkQueue.builder(fixture.store.database.runtime())
+            .storeId(identity.storeId())
+            .epoch(identity.epoch())
+            .build();
+    return catchThrowableOfType(FenceException.class, () -> cancel(queue, work)).problem();
   }
 }

@@ -1,0 +1,115 @@
+package dev.handofffence.internal.queue;
+
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.operator.LockTimeouts;
+import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.store.ScopeKey;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Objects;
+import org.jooq.Configuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the operations of a queue view in the caller's transaction or in a new one. Every write that
+ * joins a transaction passes through {@link #join}, which rejects a connection that nobody will
+ * commit. Immutable.
+ */
+final class QueueTransactions {
+
+  private static final String READ_ONLY = "25006";
+
+  private final QueueContext context;
+  private final @Nullable Configuration jooq;
+  private final @Nullable Connection jdbc;
+
+  QueueTransactions(QueueContext context) {
+    this(context, null, null);
+  }
+
+  private QueueTransactions(
+      QueueContext context, @Nullable Configuration jooq, @Nullable Connection jdbc) {
+    this.context = context;
+    this.jooq = jooq;
+    this.jdbc = jdbc;
+  }
+
+  QueueTransactions in(Configuration transaction) {
+    return new QueueTransactions(context, Objects.requireNonNull(transaction, "transaction"), null);
+  }
+
+  QueueTransactions in(Connection transaction) {
+    return new QueueTransactions(context, null, Objects.requireNonNull(transaction, "transaction"));
+  }
+
+  /** Returns whether a transaction was passed to {@code in} or is active on this thread. */
+  boolean isActive() {
+    return isExplicit() || context.transactions().current().isPresent();
+  }
+
+  private boolean isExplicit() {
+    return jooq != null || jdbc != null;
+  }
+
+  /** Runs a query in the caller's transaction, or in autocommit mode if there is none. */
+  <T> T read(String operation, SqlFunction<T> query) {
+    return isActive()
+        ? onCallersConnection(operation, query)
+        : AutocommitConnection.withAnyIsolation(context.database(), operation, query);
+  }
+
+  /**
+   * Changes rows of one scope atomically, in the caller's transaction or else in a new one. The
+   * epoch and the scope are locked and the store is validated first.
+   *
+   * @param change must lock the rows that it evaluates; it is repeated after a deadlock
+   */
+  <T> T write(String operation, String scope, SqlFunction<T> change) {
+    ScopeWrite<T> write = new ScopeWrite<>(context.store(), ScopeKey.of(scope), change);
+    return LockTimeouts.translate(
+        () ->
+            isActive()
+                ? join(operation, write::inSavepoint)
+                : AutocommitConnection.withAnyIsolation(
+                    context.database(), operation, write::inNewTransaction));
+  }
+
+  /** Runs statements in the caller's live read-write transaction, or throws DUR101. */
+  <T> T join(String operation, SqlFunction<T> statements) {
+    return onCallersConnection(
+        operation,
+        connection -> {
+          requireLive(connection);
+          return statements.apply(connection);
+        });
+  }
+
+  private void requireLive(Connection connection) throws SQLException {
+    CallersTransaction.require(connection);
+    if (jooq != null && !CallersTransaction.isPinned(jooq, connection)) {
+      throw CallersTransaction.required(
+          "The Configuration is not bound to a transaction. Pass the one that"
+              + " transaction(tx -> ...) provides, not the outer one.");
+    }
+    if (isExplicit() && context.transactions().isOutsideTransaction(connection)) {
+      throw CallersTransaction.required(
+          "The connection's transaction has completed or was never started, so the write"
+              + " would be lost. Start a new transaction.");
+    }
+  }
+
+  private <T> T onCallersConnection(String operation, SqlFunction<T> statements) {
+    try {
+      return jdbc != null
+          ? statements.apply(jdbc)
+          : CallersTransaction.use(
+              jooq != null ? jooq : context.transactions().current().orElseThrow(), statements);
+    } catch (SQLException e) {
+      throw READ_ONLY.equals(e.getSQLState())
+          ? CallersTransaction.required("the transaction is read-only")
+          : SqlFailure.ofStatement(operation, e);
+    }
+  }
+}
