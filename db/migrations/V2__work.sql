@@ -90,12 +90,15 @@ CREATE TABLE durable.contract
     lease_duration       interval    NOT NULL,
     attempt_timeout      interval    NOT NULL,
     notify_on_completion boolean     NOT NULL DEFAULT false,
+    idempotency_window   interval,
+    retry_jitter         double precision NOT NULL DEFAULT 0,
     CONSTRAINT contract_pk PRIMARY KEY (contract_key)
 );
 
 COMMENT ON TABLE durable.contract IS
     'The contract and policies that a job was enqueued with. The key is a digest of the other columns, so a policy change adds a row.';
-COMMENT ON COLUMN durable.contract.max_age IS 'Maximum time between the first due time and the start of any attempt.';
+COMMENT ON COLUMN durable.contract.max_age IS 'The retry budget: the total time for failed attempts and their backoff.';
+COMMENT ON COLUMN durable.contract.idempotency_window IS 'How long the provider remembers a key. Null unless provider_keyed.';
 COMMENT ON COLUMN durable.contract.notify_on_completion IS 'Whether a completion callback runs when a job finishes.';
 COMMENT ON COLUMN durable.contract.attempt_offsets IS
     'Fixed retry schedule: the due time of each attempt, in microseconds after enqueueing.';
@@ -130,6 +133,7 @@ CREATE TABLE durable.work
     enqueued_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     finished_at     timestamptz,
     deadline_at     timestamptz,
+    not_before      timestamptz,
     scope_key       bigint      NOT NULL,
     contract_key    bigint      NOT NULL,
     revision        integer,
@@ -160,7 +164,7 @@ COMMENT ON COLUMN durable.work.work_id IS
 COMMENT ON COLUMN durable.work.provider_key IS
     'The idempotency key sent to the provider. Derived from the store id, scope, contract name, key and fingerprint.';
 COMMENT ON COLUMN durable.work.final_state IS
-    'Set when the job fails or is canceled, together with finished_at, revision, code and deadline_at.';
+    'Set when the job fails or is canceled, together with finished_at, revision, code, deadline_at and not_before.';
 COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
 
@@ -176,7 +180,9 @@ CREATE TABLE durable.dispatch
     leased_at            timestamptz,
     lease_expires_at     timestamptz,
     deadline_at          timestamptz,
-    start_deadline_at    timestamptz,
+    not_before           timestamptz,
+    retry_until          timestamptz,
+    repeat_until         timestamptz,
     cancel_requested_at  timestamptz,
     reconcile_at         timestamptz,
     scope_key            bigint      NOT NULL,
@@ -200,8 +206,12 @@ CREATE TABLE durable.dispatch
 
 COMMENT ON TABLE durable.dispatch IS 'The mutable state of each unfinished job.';
 COMMENT ON COLUMN durable.dispatch.due_at IS 'The earliest start time of a ready job, or the time at which a job was suspended.';
-COMMENT ON COLUMN durable.dispatch.start_deadline_at IS
-    'No attempt starts at or after this time: enqueue time plus delay plus contract.max_age.';
+COMMENT ON COLUMN durable.dispatch.not_before IS
+    'The start time requested by a delay, runAt, reschedule or snooze. Unlike due_at, it survives suspension.';
+COMMENT ON COLUMN durable.dispatch.retry_until IS
+    'The end of the retry budget. Null until an attempt fails. Transitions extend it by the time that the job only waited.';
+COMMENT ON COLUMN durable.dispatch.repeat_until IS
+    'No attempt of an ambiguous job starts at or after this time, because the provider may forget the key before it ends.';
 COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'When the next reconciliation of a suspended job is due.';
 COMMENT ON COLUMN durable.dispatch.revision IS 'Incremented by every change except a lease renewal.';
 COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token. Incremented by every claim and never reset.';
@@ -219,8 +229,8 @@ CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, sco
 -- Indexes the owner rather than the expiry time, so that lease renewals update no index.
 CREATE INDEX dispatch_leased_idx ON durable.dispatch (lease_owner) WHERE state = 'leased';
 -- Finds ready jobs whose deadline passed before they were claimed.
-CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, start_deadline_at))
-    WHERE state = 'ready' AND least(deadline_at, start_deadline_at) IS NOT NULL;
+CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, repeat_until))
+    WHERE state = 'ready' AND least(deadline_at, repeat_until) IS NOT NULL;
 CREATE INDEX dispatch_suspended_idx ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
 CREATE INDEX dispatch_reconcile_idx ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 

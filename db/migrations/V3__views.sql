@@ -5,7 +5,7 @@ SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds')
 -- calling query. It reads with the owner's privileges, so row-level security does not apply.
 CREATE VIEW durable.dispatch_queue AS
 SELECT state, epoch_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id,
-       least(deadline_at, start_deadline_at) AS expires_at
+       least(deadline_at, repeat_until) AS expires_at
 FROM durable.dispatch;
 
 COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for the dispatcher role.';
@@ -35,7 +35,8 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(d.attempt, (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
                 0) AS attempt,
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at,
-       coalesce(d.deadline_at, w.deadline_at) AS deadline_at, d.start_deadline_at, d.cancel_requested_at,
+       coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
+       d.repeat_until, d.cancel_requested_at,
        d.ambiguous OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS ambiguous, d.epoch_no, w.finished_at, w.code
 FROM durable.work w
          LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id

@@ -1,14 +1,17 @@
 package dev.handofffence;
 
+import java.time.Duration;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Normalizes the exit codes stored in the job history. */
+/** Normalizes the codes and delays of exits. */
 final class ExitCodes {
 
   private static final int MAX_LENGTH = 200;
   private static final Pattern INVALID_CHARACTER = Pattern.compile("[^A-Za-z0-9._:-]");
   private static final String NONE = "unspecified";
+  private static final Duration MIN_DELAY = Duration.ofMillis(100);
+  private static final Duration MAX_DELAY = Duration.ofDays(3_660);
 
   private ExitCodes() {}
 
@@ -22,5 +25,13 @@ final class ExitCodes {
     }
     String truncated = code.substring(0, Math.min(code.length(), MAX_LENGTH));
     return INVALID_CHARACTER.matcher(truncated).replaceAll("_");
+  }
+
+  /** Never throws either. The minimum prevents a busy loop after {@code Retry-After: 0}. */
+  static Duration clamp(@Nullable Duration delay) {
+    if (delay == null || delay.compareTo(MIN_DELAY) < 0) {
+      return MIN_DELAY;
+    }
+    return delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay;
   }
 }

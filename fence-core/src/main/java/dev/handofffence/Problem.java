@@ -194,6 +194,14 @@ public enum Problem {
           + "available.",
       "Do not call the provider. Return retryBeforeEffect."),
 
+  /** DUR130: The provider may have forgotten the job's key. */
+  IDEMPOTENCY_WINDOW_PASSED(
+      "DUR130",
+      "The provider may have forgotten the job's key.",
+      "The job is ambiguous, and another attempt could end after its idempotency window.",
+      "Check the outcome with the provider and resolve the job. If the effect was not applied, "
+          + "the job can run again."),
+
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",

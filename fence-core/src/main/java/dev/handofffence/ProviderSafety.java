@@ -9,7 +9,8 @@ public enum ProviderSafety {
   IDEMPOTENT,
   /**
    * The provider deduplicates calls by {@link Work#providerKey}. Ambiguous outcomes are retried
-   * with the same key.
+   * with the same key, within the {@linkplain WorkContract#idempotencyWindow(java.time.Duration)
+   * idempotency window}.
    */
   PROVIDER_KEYED,
   /**

@@ -12,8 +12,8 @@ import java.util.Optional;
 /**
  * Controls how often and when a job is attempted (protocol section 5). Immutable.
  *
- * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes. Use
- * {@link #schedule} for fixed times.
+ * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes,
+ * less a random {@linkplain #jitter(double) jitter}. Use {@link #schedule} for fixed times.
  *
  * <pre>{@code
  * RetryPolicy.maxAttempts(10).backoff(Duration.ofSeconds(5), Duration.ofHours(1))
@@ -28,10 +28,12 @@ public final class RetryPolicy {
   private static final Duration MAX_AGE = Duration.ofDays(3_660);
   private static final Duration DEFAULT_INITIAL_DELAY = Duration.ofSeconds(1);
   private static final Duration DEFAULT_MAX_DELAY = Duration.ofMinutes(15);
+  private static final double DEFAULT_JITTER = 0.2;
 
   private final int maxAttempts;
   private final Duration initialDelay;
   private final Duration maxDelay;
+  private final double jitter;
   private final Optional<Duration> maxAge;
   private final List<Duration> offsets;
 
@@ -39,18 +41,19 @@ public final class RetryPolicy {
       int maxAttempts,
       Duration initialDelay,
       Duration maxDelay,
+      double jitter,
       Optional<Duration> maxAge,
       List<Duration> offsets) {
     this.maxAttempts = maxAttempts;
     this.initialDelay = initialDelay;
     this.maxDelay = maxDelay;
+    this.jitter = jitter;
     this.maxAge = maxAge;
     this.offsets = offsets;
   }
 
   /**
-   * Creates a policy that retries for a period of time, measured from when the first attempt was
-   * due.
+   * Creates a policy that retries until its {@linkplain #maxAge(Duration) retry budget} is used up.
    *
    * @param maxAge 1 ms to 3,660 days
    * @return a policy with the default backoff and at most 1,000,000 attempts
@@ -70,7 +73,12 @@ public final class RetryPolicy {
   public static RetryPolicy maxAttempts(int maxAttempts) {
     between("maxAttempts", maxAttempts, 1, MAX_ATTEMPTS);
     return new RetryPolicy(
-        maxAttempts, DEFAULT_INITIAL_DELAY, DEFAULT_MAX_DELAY, Optional.empty(), List.of());
+        maxAttempts,
+        DEFAULT_INITIAL_DELAY,
+        DEFAULT_MAX_DELAY,
+        DEFAULT_JITTER,
+        Optional.empty(),
+        List.of());
   }
 
   /**
@@ -103,7 +111,12 @@ public final class RetryPolicy {
     }
     between("the last offset", schedule.get(schedule.size() - 1), Duration.ZERO, MAX_AGE);
     return new RetryPolicy(
-        schedule.size(), DEFAULT_INITIAL_DELAY, DEFAULT_MAX_DELAY, Optional.empty(), schedule);
+        schedule.size(),
+        DEFAULT_INITIAL_DELAY,
+        DEFAULT_MAX_DELAY,
+        DEFAULT_JITTER,
+        Optional.empty(),
+        schedule);
   }
 
   /**
@@ -117,12 +130,29 @@ public final class RetryPolicy {
   public RetryPolicy backoff(Duration initialDelay, Duration maxDelay) {
     between("initialDelay", initialDelay, MIN_DURATION, MAX_DELAY);
     between("maxDelay", maxDelay, initialDelay, MAX_DELAY);
-    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, maxAge, offsets);
+    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, jitter, maxAge, offsets);
   }
 
   /**
-   * Sets the period in which attempts may start, measured from when the first attempt was due.
-   * Default: unlimited.
+   * Shortens each backoff delay by a random fraction, so that jobs that failed together do not
+   * retry together. Schedules, snoozes and {@code Retry-After} delays are not affected. Default:
+   * 0.2.
+   *
+   * @param jitter the maximum fraction, from 0 (exact delays) to 1
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public RetryPolicy jitter(double jitter) {
+    if (Double.isNaN(jitter) || jitter < 0 || jitter > 1) {
+      throw invalid("jitter must be between 0 and 1, but was " + jitter);
+    }
+    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, jitter, maxAge, offsets);
+  }
+
+  /**
+   * Sets the retry budget: the total time for failed attempts and their backoff. Waiting for a
+   * worker, a limit, a snooze or an operator does not count. To limit how late a job may run, use
+   * {@link WorkRequest#deadline(java.time.Instant)}. Default: unlimited.
    *
    * @param maxAge 1 ms to 3,660 days, and greater than the last offset of a schedule
    * @return a copy with this setting
@@ -134,7 +164,8 @@ public final class RetryPolicy {
       throw invalid(
           "maxAge must be greater than the last offset of the schedule, but was " + format(maxAge));
     }
-    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, Optional.of(maxAge), offsets);
+    return new RetryPolicy(
+        maxAttempts, initialDelay, maxDelay, jitter, Optional.of(maxAge), offsets);
   }
 
   /** {@return the maximum number of attempts, including the first} */
@@ -152,7 +183,12 @@ public final class RetryPolicy {
     return maxDelay;
   }
 
-  /** {@return the period in which attempts may start, or empty if unlimited} */
+  /** {@return the maximum fraction by which a backoff delay is shortened} */
+  public double jitter() {
+    return jitter;
+  }
+
+  /** {@return the retry budget, or empty if unlimited} */
   public Optional<Duration> maxAge() {
     return maxAge;
   }

@@ -47,7 +47,11 @@ public final class WorkContract<P, R> {
   private final Map<Integer, PayloadCodec<P>> upgrades;
 
   private record Options(
-      RetryPolicy retry, Duration timeout, Duration lease, boolean notifyOnCompletion) {}
+      RetryPolicy retry,
+      Duration window,
+      Duration timeout,
+      Duration lease,
+      boolean notifyOnCompletion) {}
 
   private WorkContract(
       String name,
@@ -111,7 +115,8 @@ public final class WorkContract<P, R> {
         checked(payload, "payload"),
         checked(result, "result"),
         providerSafety,
-        new Options(RetryPolicy.during(DAY), Duration.ofHours(1), Duration.ofSeconds(30), false),
+        new Options(
+            RetryPolicy.during(DAY), DAY, Duration.ofHours(1), Duration.ofSeconds(30), false),
         Map.of());
   }
 
@@ -136,21 +141,43 @@ public final class WorkContract<P, R> {
    */
   public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
     Objects.requireNonNull(policy, "policy");
-    return with(new Options(policy, timeout(), leaseDuration(), notifiesOnCompletion()));
+    return with(
+        new Options(policy, options.window, timeout(), leaseDuration(), notifiesOnCompletion()));
   }
 
   /**
    * Sets the maximum duration of an attempt, including the provider call. A longer lease duration
    * is reduced to this value. Default: 1 hour.
    *
-   * @param timeout 100 ms to 30 days
+   * @param timeout 100 ms to 30 days, and shorter than the idempotency window, if any
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
   public WorkContract<P, R> timeout(Duration timeout) {
     between("timeout", timeout, MIN_DURATION, Duration.ofDays(30));
     Duration lease = leaseDuration().compareTo(timeout) > 0 ? timeout : leaseDuration();
-    return with(new Options(retryPolicy(), timeout, lease, notifiesOnCompletion()));
+    return with(new Options(retryPolicy(), options.window, timeout, lease, notifiesOnCompletion()));
+  }
+
+  /**
+   * Declares how long the provider remembers an idempotency key (protocol section 5). An ambiguous
+   * job is repeated only if the attempt, including its whole {@link #timeout(Duration) timeout},
+   * fits into this period, measured from the first ambiguous attempt. Otherwise the job is
+   * suspended for a reconciler or an operator. Default: 24 hours.
+   *
+   * @param window longer than the timeout, and at most 3,660 days
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range or the contract is not {@link
+   *     ProviderSafety#PROVIDER_KEYED}
+   */
+  public WorkContract<P, R> idempotencyWindow(Duration window) {
+    between("idempotencyWindow", window, MIN_DURATION, Duration.ofDays(3_660));
+    if (providerSafety != ProviderSafety.PROVIDER_KEYED) {
+      throw invalid(
+          "idempotencyWindow requires PROVIDER_KEYED, but the contract is " + providerSafety);
+    }
+    return with(
+        new Options(retryPolicy(), window, timeout(), leaseDuration(), notifiesOnCompletion()));
   }
 
   /**
@@ -170,7 +197,9 @@ public final class WorkContract<P, R> {
               + ", but was "
               + format(leaseDuration));
     }
-    return with(new Options(retryPolicy(), timeout(), leaseDuration, notifiesOnCompletion()));
+    return with(
+        new Options(
+            retryPolicy(), options.window, timeout(), leaseDuration, notifiesOnCompletion()));
   }
 
   /**
@@ -180,7 +209,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    */
   public WorkContract<P, R> notifyOnCompletion() {
-    return with(new Options(retryPolicy(), timeout(), leaseDuration(), true));
+    return with(new Options(retryPolicy(), options.window, timeout(), leaseDuration(), true));
   }
 
   /**
@@ -263,6 +292,13 @@ public final class WorkContract<P, R> {
     return options.timeout;
   }
 
+  /** {@return how long the provider remembers a key; empty unless {@code PROVIDER_KEYED}} */
+  public Optional<Duration> idempotencyWindow() {
+    return providerSafety == ProviderSafety.PROVIDER_KEYED
+        ? Optional.of(options.window)
+        : Optional.empty();
+  }
+
   /** {@return how long a lease lasts without renewal} */
   public Duration leaseDuration() {
     return options.lease;
@@ -313,6 +349,11 @@ public final class WorkContract<P, R> {
   }
 
   private WorkContract<P, R> with(Options changed) {
+    if (idempotencyWindow().isPresent() && changed.window.compareTo(changed.timeout) <= 0) {
+      throw invalid(
+          "timeout (%s) must be shorter than idempotencyWindow (%s); change the other setting first"
+              .formatted(format(changed.timeout), format(changed.window)));
+    }
     return new WorkContract<>(name, version, payload, result, providerSafety, changed, upgrades);
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,33 @@ public sealed interface WorkExit<R> {
    */
   static <R> NoEffect<R> retryBeforeEffect(String code) {
     return new RetryBeforeEffect<>(code);
+  }
+
+  /**
+   * Reports that this attempt had no effect and that the job should run again after a delay. A
+   * snooze uses neither an attempt nor the retry budget, so only a deadline limits how often a job
+   * can snooze. If the delay reaches the deadline, the job fails immediately.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @param delay the time until the next attempt; clamped to between 100 ms and 3,660 days
+   * @return the exit
+   */
+  static <R> NoEffect<R> snooze(String code, Duration delay) {
+    return new Snooze<>(code, delay);
+  }
+
+  /**
+   * Reports that the provider refused the request without an effect and asked for a delay, as with
+   * HTTP 429 and {@code Retry-After}. The job waits as after {@link #snooze}.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @param retryAfter the time until the next attempt; clamped to between 100 ms and 3,660 days
+   * @return the exit
+   */
+  static <R> NoEffect<R> throttled(String code, Duration retryAfter) {
+    return new Throttled<>(code, retryAfter);
   }
 
   /**
@@ -98,6 +126,48 @@ public sealed interface WorkExit<R> {
      */
     public RetryBeforeEffect {
       code = ExitCodes.sanitize(code);
+    }
+  }
+
+  /**
+   * A delay that the executor requested, without an effect.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @param delay the time until the next attempt
+   */
+  record Snooze<R>(String code, Duration delay) implements NoEffect<R> {
+
+    /**
+     * Creates the exit and normalizes its code and delay.
+     *
+     * @param code the reason to record in the job history
+     * @param delay the time until the next attempt
+     */
+    public Snooze {
+      code = ExitCodes.sanitize(code);
+      delay = ExitCodes.clamp(delay);
+    }
+  }
+
+  /**
+   * A delay that the provider requested, without an effect.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @param delay the time until the next attempt
+   */
+  record Throttled<R>(String code, Duration delay) implements NoEffect<R> {
+
+    /**
+     * Creates the exit and normalizes its code and delay.
+     *
+     * @param code the reason to record in the job history
+     * @param delay the time until the next attempt
+     */
+    public Throttled {
+      code = ExitCodes.sanitize(code);
+      delay = ExitCodes.clamp(delay);
     }
   }
 

@@ -4,6 +4,7 @@ import static dev.handofffence.internal.validation.Arguments.between;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 
 import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -29,7 +30,7 @@ public final class WorkRequest<P, R> {
   /** The default priority. */
   public static final int DEFAULT_PRIORITY = 5;
 
-  private static final Duration MAX_DELAY = Duration.ofDays(366);
+  private static final Duration MAX_DELAY = Duration.ofDays(366_000);
   private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
   private static final int MAX_HEADERS = 20;
   private static final int MAX_HEADER_LENGTH = 1_000;
@@ -41,6 +42,7 @@ public final class WorkRequest<P, R> {
 
   private record Options(
       Duration delay,
+      Optional<Instant> runAt,
       Optional<Instant> deadline,
       int priority,
       Optional<RetryPolicy> retry,
@@ -51,7 +53,13 @@ public final class WorkRequest<P, R> {
         contract,
         Identifiers.check("key", key),
         Objects.requireNonNull(payload, "payload"),
-        new Options(Duration.ZERO, Optional.empty(), DEFAULT_PRIORITY, Optional.empty(), Map.of()));
+        new Options(
+            Duration.ZERO,
+            Optional.empty(),
+            Optional.empty(),
+            DEFAULT_PRIORITY,
+            Optional.empty(),
+            Map.of()));
   }
 
   private WorkRequest(WorkContract<P, R> contract, String key, P payload, Options options) {
@@ -62,17 +70,35 @@ public final class WorkRequest<P, R> {
   }
 
   /**
-   * Delays the first attempt, measured from the enqueue time by the database clock. Default: no
-   * delay.
+   * Delays the first attempt, measured from the enqueue time by the database clock. Replaces {@link
+   * #runAt(Instant)}. Default: no delay.
    *
-   * @param delay 0 to 366 days
+   * @param delay at most 366,000 days; a negative value means no delay
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range or the retry policy is a {@link
    *     RetryPolicy#schedule}
    */
   public WorkRequest<P, R> delay(Duration delay) {
-    between("delay", delay, Duration.ZERO, MAX_DELAY);
-    return with(new Options(delay, deadline(), priority(), retryPolicy(), headers()));
+    Duration value = Objects.requireNonNull(delay, "delay").isNegative() ? Duration.ZERO : delay;
+    between("delay", value, Duration.ZERO, MAX_DELAY);
+    return with(
+        new Options(value, Optional.empty(), deadline(), priority(), retryPolicy(), headers()));
+  }
+
+  /**
+   * Sets the earliest time of the first attempt, by the database clock. Replaces {@link
+   * #delay(Duration)}. Default: the enqueue time.
+   *
+   * @param runAt an instant before the year 10000, truncated to microseconds; a past instant makes
+   *     the job due immediately
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range or not before the deadline, or the
+   *     retry policy is a {@link RetryPolicy#schedule}
+   */
+  public WorkRequest<P, R> runAt(Instant runAt) {
+    Optional<Instant> start = Optional.of(Arguments.startTime("runAt", runAt));
+    return with(
+        new Options(Duration.ZERO, start, deadline(), priority(), retryPolicy(), headers()));
   }
 
   /**
@@ -87,7 +113,8 @@ public final class WorkRequest<P, R> {
     if (deadline.isBefore(Instant.EPOCH) || !deadline.isBefore(YEAR_10000)) {
       throw invalid("deadline must be in the years 1970 to 9999, but was " + deadline);
     }
-    return with(new Options(delay(), Optional.of(deadline), priority(), retryPolicy(), headers()));
+    return with(
+        new Options(delay(), runAt(), Optional.of(deadline), priority(), retryPolicy(), headers()));
   }
 
   /**
@@ -100,7 +127,7 @@ public final class WorkRequest<P, R> {
    */
   public WorkRequest<P, R> priority(int priority) {
     between("priority", priority, 0, 9);
-    return with(new Options(delay(), deadline(), priority, retryPolicy(), headers()));
+    return with(new Options(delay(), runAt(), deadline(), priority, retryPolicy(), headers()));
   }
 
   /**
@@ -112,7 +139,8 @@ public final class WorkRequest<P, R> {
    *     has a delay
    */
   public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
-    return with(new Options(delay(), deadline(), priority(), Optional.of(policy), headers()));
+    return with(
+        new Options(delay(), runAt(), deadline(), priority(), Optional.of(policy), headers()));
   }
 
   /**
@@ -133,7 +161,8 @@ public final class WorkRequest<P, R> {
     if (value.indexOf(0) >= 0) {
       throw invalid("header value must not contain the NUL character");
     }
-    return with(new Options(delay(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
+    return with(
+        new Options(delay(), runAt(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
   }
 
   /** {@return the job's contract} */
@@ -154,6 +183,11 @@ public final class WorkRequest<P, R> {
   /** {@return the delay before the first attempt} */
   public Duration delay() {
     return options.delay;
+  }
+
+  /** {@return the earliest time of the first attempt, if set} */
+  public Optional<Instant> runAt() {
+    return options.runAt;
   }
 
   /** {@return the deadline, if set} */
@@ -183,10 +217,16 @@ public final class WorkRequest<P, R> {
   }
 
   private WorkRequest<P, R> with(Options changed) {
-    if (!changed.delay.isZero()
+    Instant start = changed.runAt.orElse(Instant.MIN);
+    Instant end = changed.deadline.orElse(Instant.MAX);
+    if (!start.isBefore(end)) {
+      throw invalid("runAt must be before the deadline of " + end + ", but was " + start);
+    }
+    if ((!changed.delay.isZero() || changed.runAt.isPresent())
         && !changed.retry.orElse(contract.retryPolicy()).offsets().isEmpty()) {
       throw invalid(
-          "delay cannot be combined with RetryPolicy.schedule(), which sets all due times");
+          (changed.runAt.isPresent() ? "runAt" : "delay")
+              + " cannot be combined with RetryPolicy.schedule(), which sets all due times");
     }
     return new WorkRequest<>(contract, key, payload, changed);
   }

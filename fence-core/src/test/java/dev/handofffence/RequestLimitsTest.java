@@ -127,10 +127,16 @@ class RequestLimitsTest {
 
     assertInvalid(() -> request.priority(10), "priority must be between 0 and 9, but was 10");
     assertInvalid(() -> request.priority(-1), "priority must be between 0 and 9, but was -1");
-    assertInvalid(() -> request.delay(Duration.ofNanos(-1)), "delay must be");
     assertInvalid(
-        () -> request.delay(Duration.ofDays(367)),
-        "DUR100 delay must be between 0 and 366 days, but was 367 days");
+        () -> request.delay(Duration.ofDays(366_001)),
+        "DUR100 delay must be between 0 and 366,000 days, but was 366,001 days");
+    assertInvalid(() -> request.runAt(Instant.MAX), "runAt must be before the year 10000");
+    assertInvalid(
+        () -> request.runAt(Instant.EPOCH).deadline(Instant.EPOCH),
+        "runAt must be before the deadline");
+    assertInvalid(
+        () -> request.runAt(Instant.EPOCH).retryPolicy(schedule(Duration.ZERO)),
+        "runAt cannot be combined");
     assertInvalid(() -> request.deadline(Instant.MAX), "deadline must be");
     assertInvalid(() -> request.deadline(Instant.MIN), "deadline must be");
     assertInvalid(

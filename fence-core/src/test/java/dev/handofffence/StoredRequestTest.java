@@ -58,8 +58,8 @@ class StoredRequestTest {
             snapshot(
                 work,
                 "retry_initial, retry_maximum, max_age, lease_duration, attempt_timeout,"
-                    + " attempt_offsets, start_deadline_at - enqueued_at"))
-        .isEqualTo("(00:00:01.5,1080:00:00,7200:00:00,00:00:00.25,30:00:00,,\"300 days\")");
+                    + " attempt_offsets, retry_jitter"))
+        .isEqualTo("(00:00:01.5,1080:00:00,7200:00:00,00:00:00.25,30:00:00,,0.2)");
   }
 
   @Test

@@ -69,6 +69,15 @@ public interface WorkView {
   /** {@return when the next attempt is due; present while the job is ready or leased} */
   Optional<Instant> dueAt();
 
+  /** {@return the start time requested by a delay, {@code runAt}, reschedule or snooze, if any} */
+  Optional<Instant> notBefore();
+
+  /**
+   * {@return the time from which the idempotency window allows no further attempt; present while a
+   * {@code PROVIDER_KEYED} job is ambiguous}
+   */
+  Optional<Instant> repeatUntil();
+
   /** {@return when the lease expires; present while a worker holds the job} */
   Optional<Instant> leaseExpiresAt();
 

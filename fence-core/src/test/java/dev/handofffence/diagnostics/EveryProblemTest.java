@@ -40,6 +40,7 @@ class EveryProblemTest {
       case UNSUPPORTED_DATABASE -> fixture.anotherDatabaseProduct();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
+      case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();
       case EVIDENCE_REQUIRED -> fixture.resolutionWithoutItsResult();
       case COMMAND_IN_PROGRESS -> fixture.cancellationOfLockedWork();
       case NO_LIVE_INVOCATION -> fixture.fenceAfterItsInvocation();

@@ -141,6 +141,12 @@ final class ProblemFixture implements AutoCloseable {
     return suspensionOf(work);
   }
 
+  Problem retryPastTheWindow() {
+    UUID work = enqueue();
+    change("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");
+    return refused(operator().retry(about(SCOPE, work), TICKET));
+  }
+
   Problem cancellationOfCanceledWork() {
     UUID work = enqueue();
     assertDone(operator().cancel(about(SCOPE, work), TICKET));

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The outcome that a worker reports for a claim. */
@@ -9,6 +10,7 @@ public final class AttemptOutcome {
   private final Exit exit;
   private final @Nullable String code;
   private final byte @Nullable [] result;
+  private final @Nullable Duration delay;
 
   /**
    * Creates an outcome.
@@ -17,10 +19,21 @@ public final class AttemptOutcome {
    * @param result the encoded result of a success, or null
    */
   public AttemptOutcome(Claim claim, Exit exit, @Nullable String code, byte @Nullable [] result) {
+    this(claim, exit, code, result, null);
+  }
+
+  /** Creates an outcome with the delay of a snoozed or throttled attempt. */
+  public AttemptOutcome(
+      Claim claim,
+      Exit exit,
+      @Nullable String code,
+      byte @Nullable [] result,
+      @Nullable Duration delay) {
     this.claim = claim;
     this.exit = exit;
     this.code = code;
     this.result = result;
+    this.delay = delay;
   }
 
   public Claim claim() {
@@ -37,5 +50,9 @@ public final class AttemptOutcome {
 
   byte @Nullable [] result() {
     return result;
+  }
+
+  @Nullable Duration delay() {
+    return delay;
   }
 }

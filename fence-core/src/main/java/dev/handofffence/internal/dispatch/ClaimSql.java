@@ -175,7 +175,7 @@ final class ClaimSql {
   }
 
   private static Condition mayStart(Dispatch row) {
-    return isNotTrue(least(row.DEADLINE_AT, row.START_DEADLINE_AT).le(NOW));
+    return isNotTrue(least(row.DEADLINE_AT, row.REPEAT_UNTIL).le(NOW));
   }
 
   private static Field<Object> ctid(Dispatch row) {

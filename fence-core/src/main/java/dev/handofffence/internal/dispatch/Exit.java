@@ -12,12 +12,16 @@ public enum Exit {
   CLAIM_RELEASED,
   /** An earlier attempt still runs in this worker. The job is delayed and uses no attempt. */
   POSTPONED,
+  /** Nothing was sent, and the executor requests a delay. Uses no attempt. */
+  SNOOZED,
+  /** Like {@link #SNOOZED}, but the provider requested the delay. */
+  THROTTLED,
   /** This worker cannot decode the payload or create the executor. Uses no attempt. */
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,
   /** The lease expired. Ambiguous like {@link #UNKNOWN}, but the first 100 use no attempt. */
   LOST,
-  /** The deadline or the maximum age passed while the job was ready. */
+  /** The deadline or the idempotency window passed while the job was ready. */
   EXPIRED
 }

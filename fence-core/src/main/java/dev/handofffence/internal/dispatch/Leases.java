@@ -236,7 +236,8 @@ public final class Leases {
   private static PermitState permitState(Exit exit) {
     return switch (exit) {
       case SUCCEEDED -> PermitState.applied;
-      case RETRY, NO_EFFECT, CLAIM_RELEASED, POSTPONED, UNAVAILABLE -> PermitState.no_effect;
+      case RETRY, NO_EFFECT, CLAIM_RELEASED, POSTPONED, SNOOZED, THROTTLED, UNAVAILABLE ->
+          PermitState.no_effect;
       case UNKNOWN, LOST, EXPIRED -> PermitState.unresolved;
     };
   }

@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.isScope;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -22,6 +23,7 @@ import dev.handofffence.generated.tables.Work;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import java.time.Instant;
 import java.util.List;
 import org.jooq.CommonTableExpression;
@@ -53,9 +55,12 @@ final class SettleSql {
       ArrayColumn.of(BATCH, "code", SQLDataType.CLOB, AttemptOutcome::code);
   private static final ArrayColumn<AttemptOutcome, byte[]> RESULT =
       ArrayColumn.of(BATCH, "result", SQLDataType.BLOB, AttemptOutcome::result);
+  private static final ArrayColumn<AttemptOutcome, Long> DELAY =
+      ArrayColumn.of(
+          BATCH, "delay", SQLDataType.BIGINT, outcome -> ArrayColumn.micros(outcome.delay()));
 
   static final LeaseBatchSql<AttemptOutcome> OUTCOMES =
-      new LeaseBatchSql<>(BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT));
+      new LeaseBatchSql<>(BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT, DELAY));
   static final LeaseBatchSql<LostLease> LOST =
       new LeaseBatchSql<>(BATCH, lease -> lease, List.of());
 
@@ -68,7 +73,7 @@ final class SettleSql {
   private static final Condition IS_OVERDUE =
       IS_LEASED
           .and(ROW.LEASE_EXPIRES_AT.le(CLOCK))
-          .or(IS_READY.and(least(ROW.DEADLINE_AT, ROW.START_DEADLINE_AT).le(CLOCK)));
+          .or(IS_READY.and(least(ROW.DEADLINE_AT, ROW.REPEAT_UNTIL).le(CLOCK)));
 
   /** Records the lease owner's outcomes. Skips locked rows. */
   static final Statement REPORTED = settle(OUTCOMES, reported(), IS_OWNED, true);
@@ -96,7 +101,8 @@ final class SettleSql {
   }
 
   private static List<Field<?>> reported() {
-    return List.of(EXIT.field(), CODE.field(), RESULT.field());
+    Field<Instant> notBefore = coalesce(Times.plusMicros(CLOCK, DELAY.field()), ROW.NOT_BEFORE);
+    return List.of(EXIT.field(), CODE.field(), RESULT.field(), notBefore.as(ROW.NOT_BEFORE));
   }
 
   private static List<Field<?>> overdue() {
@@ -106,9 +112,10 @@ final class SettleSql {
             .as(TransitionSql.EXIT),
         when(IS_LEASED, inline("lease_expired"))
             .when(ROW.DEADLINE_AT.le(CLOCK), inline("deadline_passed"))
-            .otherwise(inline("max_age_passed"))
+            .otherwise(inline("idempotency_window_passed"))
             .as(TransitionSql.CODE),
-        inline(null, PERMIT.RESULT).as(TransitionSql.RESULT));
+        inline(null, PERMIT.RESULT).as(TransitionSql.RESULT),
+        ROW.NOT_BEFORE);
   }
 
   private static CommonTableExpression<?> lockWork(LeaseBatchSql<?> batch, boolean skipLocked) {
@@ -144,8 +151,8 @@ final class SettleSql {
     Condition allWorkLocked = field(select(count()).from(work)).gt(inline(0));
     return name("locked")
         .asMaterialized(
-            select(columns)
-                .select(outcome)
+            select(columns.stream().filter(c -> !c.equals(ROW.NOT_BEFORE)).toList())
+                .select(outcome) // includes not_before, which a snooze changes
                 .select(
                     column(work, TransitionSql.ORDINALITY),
                     column(work, WORK.ENQUEUED_AT),

@@ -61,7 +61,9 @@ final class TransitionRulesSql {
   static Field<String> next(TransitionRowSql job) {
     Condition canceled = job.get(DISPATCH.CANCEL_REQUESTED_AT).isNotNull();
     Condition ambiguous = job.is(AMBIGUOUS);
-    Condition reconciled = job.hasSafety(ProviderSafety.reconcile_before_retry);
+    Condition reconciled =
+        job.hasSafety(ProviderSafety.reconcile_before_retry)
+            .or(TimeLimitsSql.retryMissesWindow(job));
     Condition manual = job.hasSafety(ProviderSafety.manual_resolution);
     Condition applied = job.causedBy(Exit.SUCCEEDED, Decision.APPLIED);
     Condition notApplied = job.causedBy(Decision.NOT_APPLIED);
@@ -92,18 +94,16 @@ final class TransitionRulesSql {
 
   /** Does not match if a fixed schedule is exhausted, because the retry time is then null. */
   private static Condition withinRetryLimits(TransitionRowSql job) {
-    Field<Instant> deadline =
-        least(job.get(DISPATCH.DEADLINE_AT), job.get(DISPATCH.START_DEADLINE_AT));
+    Field<Instant> deadline = job.get(DISPATCH.DEADLINE_AT);
     return job.get(ATTEMPTS_USED)
         .lt(job.get(CONTRACT.MAX_ATTEMPTS))
+        .andNot(TimeLimitsSql.budgetExhausted(job))
         .and(condition("({0} < coalesce({1}, 'infinity'))", job.get(RETRY_AT), deadline));
   }
 
   /** Whether the current attempt reported neither "no effect" nor a success before the deadline. */
   static Condition outcomeUnknown(TransitionRowSql job) {
-    Condition noEffect =
-        job.causedBy(
-            Exit.RETRY, Exit.NO_EFFECT, Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
+    Condition noEffect = job.causedBy(Exit.RETRY, Exit.NO_EFFECT).or(deferred(job));
     Condition inTime = isNotTrue(job.get(DISPATCH.DEADLINE_AT).le(job.get(NOW)));
     return job.was(DispatchState.leased)
         .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED).and(inTime)));
@@ -119,10 +119,15 @@ final class TransitionRulesSql {
   /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
-    Condition neverStarted = job.causedBy(Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.UNAVAILABLE);
-    return when(neverStarted.or(freeLostLease(job)), attempt.minus(inline(1)))
+    return when(deferred(job).or(freeLostLease(job)), attempt.minus(inline(1)))
         .when(job.causedBy(Decision.RETRIED), least(attempt, maxAttempts.minus(inline(1))))
         .otherwise(attempt);
+  }
+
+  /** The claim had no effect and does not count as an attempt. */
+  private static Condition deferred(TransitionRowSql job) {
+    return job.causedBy(
+        Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.SNOOZED, Exit.THROTTLED, Exit.UNAVAILABLE);
   }
 
   private static Condition freeLostLease(TransitionRowSql job) {
@@ -138,7 +143,7 @@ final class TransitionRulesSql {
         .when(attempted.or(job.causedBy(Exit.LOST)), Times.plusSeconds(now, backoff(job)))
         .when(job.causedBy(Exit.POSTPONED), Times.plusSeconds(now, inline(POSTPONE_SECONDS)))
         .when(job.causedBy(Exit.UNAVAILABLE), Times.plusSeconds(now, decodeBackoff(job)))
-        .otherwise(now);
+        .otherwise(greatest(now, job.get(DISPATCH.NOT_BEFORE)));
   }
 
   /** The first unused future entry of a fixed schedule. Missed entries are skipped. */
@@ -155,10 +160,14 @@ final class TransitionRulesSql {
   }
 
   private static Field<Double> backoff(TransitionRowSql job) {
+    Field<Double> jitter =
+        job.get(CONTRACT.RETRY_JITTER)
+            .times(SessionSettings.function("random", SQLDataType.DOUBLE));
     return least(
-        Times.seconds(job.get(CONTRACT.RETRY_MAXIMUM)),
-        Times.seconds(job.get(CONTRACT.RETRY_INITIAL))
-            .times(powerOfTwo(job.get(DISPATCH.ATTEMPT).minus(inline(1)))));
+            Times.seconds(job.get(CONTRACT.RETRY_MAXIMUM)),
+            Times.seconds(job.get(CONTRACT.RETRY_INITIAL))
+                .times(powerOfTwo(job.get(DISPATCH.ATTEMPT).minus(inline(1)))))
+        .times(inline(1.0).minus(jitter));
   }
 
   private static Field<Double> decodeBackoff(TransitionRowSql job) {
@@ -187,15 +196,19 @@ final class TransitionRulesSql {
     Condition ready = becomesReady(job);
     Condition released = job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED).and(ready);
     Condition staysSuspended = job.was(DispatchState.suspended).andNot(ready);
-    return when(released.or(staysSuspended), job.get(DISPATCH.DUE_AT))
+    return when(staysSuspended, job.get(DISPATCH.DUE_AT))
+        .when(released, greatest(job.get(DISPATCH.DUE_AT), job.get(DISPATCH.NOT_BEFORE)))
         .when(ready, job.get(RETRY_AT))
         .otherwise(job.get(NOW));
   }
 
   /** Delays reconciliation by at least one lease, so that a request in flight can arrive first. */
+  static Field<Duration> reconcileDelay(TransitionRowSql job) {
+    return greatest(job.get(CONTRACT.RETRY_INITIAL), job.get(CONTRACT.LEASE_DURATION));
+  }
+
   static Field<Instant> reconcileAt(TransitionRowSql job) {
-    Field<Duration> delay =
-        greatest(job.get(CONTRACT.RETRY_INITIAL), job.get(CONTRACT.LEASE_DURATION));
+    Field<Duration> delay = reconcileDelay(job);
     return when(
         job.is(AMBIGUOUS)
             .andNot(becomesReady(job))

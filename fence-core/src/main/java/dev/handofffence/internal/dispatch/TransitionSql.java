@@ -84,7 +84,10 @@ public final class TransitionSql {
           DISPATCH.DUE_AT,
           DISPATCH.RECONCILE_AT,
           DISPATCH.DEADLINE_AT,
-          DISPATCH.START_DEADLINE_AT,
+          DISPATCH.LEASED_AT,
+          DISPATCH.NOT_BEFORE,
+          DISPATCH.RETRY_UNTIL,
+          DISPATCH.REPEAT_UNTIL,
           DISPATCH.CANCEL_REQUESTED_AT,
           DISPATCH.AMBIGUOUS);
 
@@ -94,6 +97,10 @@ public final class TransitionSql {
           CONTRACT.MAX_ATTEMPTS,
           CONTRACT.RETRY_INITIAL,
           CONTRACT.RETRY_MAXIMUM,
+          CONTRACT.RETRY_JITTER,
+          CONTRACT.MAX_AGE,
+          CONTRACT.IDEMPOTENCY_WINDOW,
+          CONTRACT.ATTEMPT_TIMEOUT,
           CONTRACT.LEASE_DURATION,
           CONTRACT.ATTEMPT_OFFSETS);
 
@@ -210,7 +217,9 @@ public final class TransitionSql {
                 .set(DISPATCH.DECODE_FAILURE_COUNT, TransitionRulesSql.decodeFailureCount(job))
                 .set(DISPATCH.AMBIGUOUS, job.get(AMBIGUOUS))
                 .set(DISPATCH.CANCEL_REQUESTED_AT, job.get(DISPATCH.CANCEL_REQUESTED_AT))
-                .set(DISPATCH.START_DEADLINE_AT, job.get(DISPATCH.START_DEADLINE_AT))
+                .set(DISPATCH.NOT_BEFORE, job.get(DISPATCH.NOT_BEFORE))
+                .set(DISPATCH.RETRY_UNTIL, TimeLimitsSql.retryUntil(job))
+                .set(DISPATCH.REPEAT_UNTIL, TimeLimitsSql.repeatUntil(job))
                 .set(DISPATCH.LEASE_OWNER, inline(null, DISPATCH.LEASE_OWNER))
                 .set(DISPATCH.LEASED_AT, inline(null, DISPATCH.LEASED_AT))
                 .set(DISPATCH.LEASE_EXPIRES_AT, inline(null, DISPATCH.LEASE_EXPIRES_AT))
@@ -243,6 +252,7 @@ public final class TransitionSql {
         DISPATCH.LEASE_GENERATION,
         DISPATCH.REVISION,
         DISPATCH.DEADLINE_AT,
+        DISPATCH.NOT_BEFORE,
         job.get(DISPATCH.STATE), // before the transition
         job.get(ORDINALITY),
         job.get(EXIT),
@@ -263,6 +273,7 @@ public final class TransitionSql {
                 .set(WORK.REVISION, job.get(DISPATCH.REVISION).plus(inline(1)))
                 .set(WORK.CODE, job.get(CODE))
                 .set(WORK.DEADLINE_AT, job.get(DISPATCH.DEADLINE_AT))
+                .set(WORK.NOT_BEFORE, job.get(DISPATCH.NOT_BEFORE))
                 .from(job.cte())
                 .where(isScope(WORK.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY)))
                 .and(WORK.WORK_ID.eq(job.get(DISPATCH.WORK_ID)))

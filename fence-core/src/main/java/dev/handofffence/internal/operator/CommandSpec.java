@@ -101,12 +101,11 @@ record CommandSpec(
   }
 
   private static @Nullable Problem retryRefusal(LockedWork work) {
+    Problem tooLate = work.refusalToStartAt(work.retryTime());
     if (work.isLeased()) {
       return Problem.TRANSITION_REJECTED;
-    } else if (work.deadlineHasPassed()) {
-      return Problem.DEADLINE_PASSED;
-    } else if (work.startDeadlineHasPassed()) {
-      return Problem.TRANSITION_REJECTED;
+    } else if (tooLate != null) {
+      return tooLate;
     } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {
       return Problem.CANCELLATION_REQUESTED;
     }

@@ -39,7 +39,6 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.sql.Times;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,15 +76,8 @@ final class DecisionSql {
 
   private static final Field<Boolean> HAS_OLD_EPOCH =
       isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
-  private static final Field<Boolean> DEADLINE_HAS_PASSED =
-      isTrue("deadline_passed", WORK_STATE.DEADLINE_AT.le(NOW));
-  private static final Field<Boolean> START_DEADLINE_HAS_PASSED =
-      isTrue(
-          "start_deadline_passed",
-          coalesce(
-                  WORK_STATE.START_DEADLINE_AT,
-                  Times.plus(WORK_STATE.ENQUEUED_AT, CONTRACT.MAX_AGE))
-              .le(NOW));
+
+  private static final Field<Instant> READ_AT = NOW.as("read_at");
 
   /** Locks the work rows and then the dispatch rows, each in ID order. */
   static final Script LOCK =
@@ -95,11 +87,7 @@ final class DecisionSql {
 
   static final Statement LOCKED_WORK =
       Statement.ofRows(
-          WorkViewSql.ofScope(
-              WORK_STATE.WORK_ID.eq(any(IDS)),
-              HAS_OLD_EPOCH,
-              DEADLINE_HAS_PASSED,
-              START_DEADLINE_HAS_PASSED));
+          WorkViewSql.ofScope(WORK_STATE.WORK_ID.eq(any(IDS)), HAS_OLD_EPOCH, READ_AT));
 
   static final Script READ = Script.of(LOCKED_WORK);
 
@@ -121,11 +109,7 @@ final class DecisionSql {
   private DecisionSql() {}
 
   static LockedWork locked(Row row) {
-    return new LockedWork(
-        WorkViewSql.view(row),
-        row.get(HAS_OLD_EPOCH),
-        row.get(DEADLINE_HAS_PASSED),
-        row.get(START_DEADLINE_HAS_PASSED));
+    return new LockedWork(WorkViewSql.view(row), row.get(HAS_OLD_EPOCH), row.get(READ_AT));
   }
 
   private static <R extends Record> SelectForUpdateStep<Record1<UUID>> ordered(
@@ -158,7 +142,7 @@ final class DecisionSql {
                 DISPATCH.ATTEMPT,
                 DISPATCH.DUE_AT,
                 DISPATCH.DEADLINE_AT,
-                DISPATCH.START_DEADLINE_AT,
+                DISPATCH.NOT_BEFORE,
                 DISPATCH.STATE,
                 DISPATCH.REASON,
                 DISPATCH.NOTIFY_ON_COMPLETION,
@@ -174,7 +158,7 @@ final class DecisionSql {
                         coalesce(attempt, inline(0)),
                         NOW,
                         WORK.DEADLINE_AT,
-                        Times.plus(WORK.ENQUEUED_AT, CONTRACT.MAX_AGE),
+                        WORK.NOT_BEFORE,
                         inline(DispatchState.suspended),
                         inline(SuspendReason.ambiguous_outcome),
                         CONTRACT.NOTIFY_ON_COMPLETION,
@@ -225,6 +209,7 @@ final class DecisionSql {
             .set(WORK.FINAL_STATE, inline(null, WORK.FINAL_STATE))
             .set(WORK.FINISHED_AT, inline(null, WORK.FINISHED_AT))
             .set(WORK.DEADLINE_AT, inline(null, WORK.DEADLINE_AT))
+            .set(WORK.NOT_BEFORE, inline(null, WORK.NOT_BEFORE))
             .set(WORK.REVISION, inline(null, WORK.REVISION))
             .set(WORK.CODE, inline(null, WORK.CODE))
             .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY)));
@@ -242,10 +227,14 @@ final class DecisionSql {
   private static CommonTableExpression<?> lockedRows() {
     Map<String, Field<?>> replaced =
         Map.of(
-            DISPATCH.EPOCH_NO.getName(), CommandPreambleSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
-            DISPATCH.AMBIGUOUS.getName(), field(isAmbiguous()).as(DISPATCH.AMBIGUOUS),
+            DISPATCH.EPOCH_NO.getName(),
+            CommandPreambleSql.ACTIVE_EPOCH.as(DISPATCH.EPOCH_NO),
+            DISPATCH.AMBIGUOUS.getName(),
+            field(isAmbiguous()).as(DISPATCH.AMBIGUOUS),
+            DISPATCH.NOT_BEFORE.getName(),
+            notBefore().as(DISPATCH.NOT_BEFORE),
             DISPATCH.CANCEL_REQUESTED_AT.getName(),
-                cancelRequestedAt().as(DISPATCH.CANCEL_REQUESTED_AT));
+            cancelRequestedAt().as(DISPATCH.CANCEL_REQUESTED_AT));
     List<Field<?>> row =
         TransitionSql.DISPATCH_COLUMNS.stream()
             .<Field<?>>map(column -> replaced.getOrDefault(column.getName(), column))
@@ -273,6 +262,16 @@ final class DecisionSql {
   private static Condition isAmbiguous() {
     return condition(DISPATCH.AMBIGUOUS)
         .or(condition(RESTORED).and(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)));
+  }
+
+  /** Only the retry of a ready job discards the start time that the application requested. */
+  private static Field<Instant> notBefore() {
+    Condition startsEarly =
+        DECISION
+            .eq(inline(TransitionSql.text(Decision.RETRIED)))
+            .and(DISPATCH.STATE.eq(inline(DispatchState.ready)))
+            .and(DISPATCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH));
+    return when(startsEarly.not(), DISPATCH.NOT_BEFORE);
   }
 
   private static Field<Instant> cancelRequestedAt() {

@@ -1,18 +1,35 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkView;
+import java.time.Instant;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A job whose rows are locked by the current transaction.
  *
  * @param hasOldEpoch whether it is unfinished and has not been released since the last rotation
- * @param deadlineHasPassed evaluated on the database clock after locking
- * @param startDeadlineHasPassed whether it is too old for another attempt
+ * @param now the database time after locking
  */
-record LockedWork(
-    WorkView view, boolean hasOldEpoch, boolean deadlineHasPassed, boolean startDeadlineHasPassed) {
+record LockedWork(WorkView view, boolean hasOldEpoch, Instant now) {
+
+  /** Returns why no attempt can start at the given time, or null if one can. */
+  @Nullable Problem refusalToStartAt(Instant requested) {
+    Instant start = requested.isAfter(now) ? requested : now;
+    if (!start.isBefore(view.deadline().orElse(Instant.MAX))) {
+      return Problem.DEADLINE_PASSED;
+    }
+    return start.isBefore(view.repeatUntil().orElse(Instant.MAX))
+        ? null
+        : Problem.IDEMPOTENCY_WINDOW_PASSED;
+  }
+
+  /** Returns the earliest start after a retry. Only a ready job loses its requested start time. */
+  Instant retryTime() {
+    return view.state() == WorkState.READY ? now : view.notBefore().orElse(now);
+  }
 
   String resultFormat() {
     return view.resultFormat();

@@ -28,6 +28,8 @@ record WorkSnapshot(
     Instant enqueuedAt,
     Instant changedAt,
     Optional<Instant> dueAt,
+    Optional<Instant> notBefore,
+    Optional<Instant> repeatUntil,
     Optional<Instant> leaseExpiresAt,
     Optional<Instant> deadline,
     Optional<Instant> cancelRequestedAt)

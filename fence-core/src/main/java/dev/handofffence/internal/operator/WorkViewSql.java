@@ -13,6 +13,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.dispatch.TimeLimitsSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkView;
@@ -45,6 +46,13 @@ final class WorkViewSql {
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
+  /** A job that became ambiguous through a restore has no stored value until it is released. */
+  private static final Field<Instant> REPEAT_UNTIL =
+      when(
+              WORK_STATE.AMBIGUOUS,
+              coalesce(WORK_STATE.REPEAT_UNTIL, TimeLimitsSql.windowEnd(WORK_STATE.ENQUEUED_AT)))
+          .as(WORK_STATE.REPEAT_UNTIL);
+
   static final List<Field<?>> COLUMNS =
       List.of(
           WORK_STATE.WORK_ID,
@@ -65,6 +73,8 @@ final class WorkViewSql {
           WORK_STATE.ENQUEUED_AT,
           CHANGED_AT,
           WORK_STATE.DUE_AT,
+          WORK_STATE.NOT_BEFORE,
+          REPEAT_UNTIL,
           WORK_STATE.LEASE_EXPIRES_AT,
           WORK_STATE.DEADLINE_AT,
           WORK_STATE.CANCEL_REQUESTED_AT);
@@ -111,6 +121,8 @@ final class WorkViewSql {
         row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> runs),
+        Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
+        Optional.ofNullable(row.get(REPEAT_UNTIL)),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));

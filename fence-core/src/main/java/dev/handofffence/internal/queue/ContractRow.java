@@ -77,7 +77,11 @@ final class ContractRow {
     return contract.notifiesOnCompletion();
   }
 
-  /** Returns the period in which attempts may start, or null if unlimited. */
+  @Nullable Duration idempotencyWindow() {
+    return contract.idempotencyWindow().orElse(null);
+  }
+
+  /** Returns the retry budget, or null if unlimited. */
   @Nullable Duration maxAge() {
     return retry().maxAge().orElse(null);
   }
@@ -101,6 +105,8 @@ final class ContractRow {
             .micros(retry().maxDelay())
             .micros(lease())
             .micros(timeout())
+            .micros(contract.idempotencyWindow().orElse(Duration.ZERO))
+            .number(Double.doubleToLongBits(retry().jitter()))
             .number(notifiesOnCompletion() ? 1 : 0);
     if (maxAge == null) {
       digest.number(NONE);

@@ -18,6 +18,7 @@ import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -291,8 +292,11 @@ final class EnqueueSql {
                             .from(eligible))
                     .onConflictDoNothing()
                     .returning(WORK.WORK_ID));
-    Field<Instant> dueAt =
-        coalesce(plusMicros(enqueuedAt, column(eligible, RequestTable.DELAY.field())), enqueuedAt);
+    Field<Instant> notBefore =
+        coalesce(
+            column(eligible, RequestTable.RUN_AT.field()),
+            plusMicros(enqueuedAt, column(eligible, RequestTable.DELAY.field())));
+    Field<Instant> dueAt = greatest(enqueuedAt, notBefore);
     Condition wasInserted =
         column(eligible, RequestTable.WORK_ID.field())
             .in(select(column(inserted, WORK.WORK_ID)).from(inserted));
@@ -303,7 +307,7 @@ final class EnqueueSql {
                     .columns(
                         DISPATCH.DUE_AT,
                         DISPATCH.DEADLINE_AT,
-                        DISPATCH.START_DEADLINE_AT,
+                        DISPATCH.NOT_BEFORE,
                         DISPATCH.SCOPE_KEY,
                         DISPATCH.CONTRACT_KEY,
                         DISPATCH.EPOCH_NO,
@@ -314,7 +318,7 @@ final class EnqueueSql {
                         select(
                                 dueAt,
                                 column(eligible, RequestTable.DEADLINE.field()),
-                                plusMicros(dueAt, column(eligible, RequestTable.MAX_AGE.field())),
+                                notBefore,
                                 column(eligible, RequestTable.SCOPE_KEY.field()),
                                 column(eligible, RequestTable.CONTRACT_KEY.field()),
                                 column(eligible, STORE.EPOCH_NO),
@@ -368,6 +372,8 @@ final class EnqueueSql {
                 CONTRACT.ATTEMPT_OFFSETS,
                 CONTRACT.LEASE_DURATION,
                 CONTRACT.ATTEMPT_TIMEOUT,
+                CONTRACT.IDEMPOTENCY_WINDOW,
+                CONTRACT.RETRY_JITTER,
                 CONTRACT.NOTIFY_ON_COMPLETION)
             .select(
                 select(
@@ -386,6 +392,8 @@ final class EnqueueSql {
                         RequestTable.ATTEMPT_OFFSETS.field().cast(CONTRACT.ATTEMPT_OFFSETS),
                         ofMicros(RequestTable.LEASE_DURATION.field()),
                         ofMicros(RequestTable.ATTEMPT_TIMEOUT.field()),
+                        ofMicros(RequestTable.IDEMPOTENCY_WINDOW.field()),
+                        RequestTable.RETRY_JITTER.field(),
                         coalesce(RequestTable.NOTIFY_ON_COMPLETION.field(), inline(false)))
                     .from(expectedStore())
                     .crossJoin(RequestTable.CONTRACTS.table())

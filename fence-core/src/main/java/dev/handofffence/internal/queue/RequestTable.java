@@ -47,6 +47,8 @@ final class RequestTable {
       column("rank", SQLDataType.INTEGER, work -> rank(work.request()));
   static final ArrayColumn<NewWork, Long> DELAY =
       duration("delay", work -> work.request().delay().isZero() ? null : work.request().delay());
+  static final ArrayColumn<NewWork, Instant> RUN_AT =
+      column(DISPATCH.NOT_BEFORE, work -> work.request().runAt().orElse(null));
   static final ArrayColumn<NewWork, Instant> DEADLINE =
       column(DISPATCH.DEADLINE_AT, work -> deadline(work.request()));
   static final ArrayColumn<NewWork, Boolean> NOTIFY_ON_COMPLETION =
@@ -82,6 +84,10 @@ final class RequestTable {
       duration("lease_duration", work -> work.contract().lease());
   static final ArrayColumn<NewWork, Long> ATTEMPT_TIMEOUT =
       duration("attempt_timeout", work -> work.contract().timeout());
+  static final ArrayColumn<NewWork, Long> IDEMPOTENCY_WINDOW =
+      duration("idempotency_window", work -> work.contract().idempotencyWindow());
+  static final ArrayColumn<NewWork, Double> RETRY_JITTER =
+      column(CONTRACT.RETRY_JITTER, work -> work.contract().retry().jitter());
 
   /** Sent as array literals, like {@link #HEADERS}. */
   static final ArrayColumn<NewWork, String> ATTEMPT_OFFSETS =
@@ -100,8 +106,8 @@ final class RequestTable {
               PAYLOAD,
               RANK,
               DELAY,
+              RUN_AT,
               DEADLINE,
-              MAX_AGE,
               NOTIFY_ON_COMPLETION,
               HEADERS));
 
@@ -128,6 +134,8 @@ final class RequestTable {
               ATTEMPT_OFFSETS,
               LEASE_DURATION,
               ATTEMPT_TIMEOUT,
+              IDEMPOTENCY_WINDOW,
+              RETRY_JITTER,
               NOTIFY_ON_COMPLETION));
 
   static final ArrayTable<NewWork> ALL =

@@ -3,6 +3,7 @@ package dev.handofffence.internal.validation;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
@@ -17,7 +18,17 @@ public final class Arguments {
   private static final List<ChronoUnit> UNITS =
       List.of(ChronoUnit.DAYS, ChronoUnit.HOURS, ChronoUnit.MINUTES, ChronoUnit.SECONDS);
 
+  private static final Instant YEAR_10000 = Instant.parse("+10000-01-01T00:00:00Z");
+
   private Arguments() {}
+
+  /** Checks a start time and truncates it to microseconds. Times before 1970 become 1970. */
+  public static Instant startTime(String name, Instant value) {
+    if (!Objects.requireNonNull(value, name).isBefore(YEAR_10000)) {
+      throw invalid(name + " must be before the year 10000, but was " + value);
+    }
+    return value.isBefore(Instant.EPOCH) ? Instant.EPOCH : value.truncatedTo(ChronoUnit.MICROS);
+  }
 
   public static int between(String name, int value, int min, int max) {
     if (value < min || value > max) {

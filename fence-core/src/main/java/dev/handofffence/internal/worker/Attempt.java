@@ -8,6 +8,7 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,7 @@ final class Attempt {
   private Exit exit = Exit.UNKNOWN;
   private @Nullable String code = "executor_exception";
   private byte @Nullable [] result;
+  private @Nullable Duration delay;
 
   /**
    * Creates an attempt for a new claim.
@@ -213,6 +215,12 @@ final class Attempt {
     result = value;
   }
 
+  /** Sets an outcome without effect that delays the next attempt. */
+  void setDelayedOutcome(Exit newExit, String reason, Duration newDelay) {
+    setOutcome(newExit, reason, null);
+    delay = newDelay;
+  }
+
   /** Returns true for the first caller only. */
   synchronized boolean close() {
     boolean isFirst = !closed;
@@ -221,7 +229,7 @@ final class Attempt {
   }
 
   AttemptOutcome outcome() {
-    return new AttemptOutcome(claim(), exit, code, result);
+    return new AttemptOutcome(claim(), exit, code, result, delay);
   }
 
   /** Whether losing the outcome in a crash would suspend the job instead of retrying it. */

@@ -167,6 +167,10 @@ final class Invoker {
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
       attempt.setOutcome(
           wasStopped(attempt) ? Exit.CLAIM_RELEASED : Exit.RETRY, retry.code(), null);
+    } else if (exit instanceof WorkExit.Snooze<R> snooze) {
+      attempt.setDelayedOutcome(Exit.SNOOZED, snooze.code(), snooze.delay());
+    } else if (exit instanceof WorkExit.Throttled<R> throttled) {
+      attempt.setDelayedOutcome(Exit.THROTTLED, throttled.code(), throttled.delay());
     } else if (exit instanceof WorkExit.FailedWithoutEffect<R> failed) {
       attempt.setOutcome(Exit.NO_EFFECT, failed.code(), null);
     } else if (exit instanceof WorkExit.Ambiguous<R> ambiguous) {

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Recovery of expired leases and of ready jobs that missed a deadline. */
 class OverdueTest {
@@ -131,30 +130,29 @@ class OverdueTest {
   }
 
   /** The job must not remain at the head of its partition. */
-  @ParameterizedTest
-  @CsvSource({"deadline_at, deadline_passed", "start_deadline_at, max_age_passed"})
-  void expiredJob_failsWithoutBeingClaimed(String column, String code) throws SQLException {
+  @Test
+  void expiredJob_failsWithoutBeingClaimed() throws SQLException {
     UUID work = write();
-    store.change("dispatch", work, column + " = clock_timestamp()");
+    store.change("dispatch", work, "deadline_at = clock_timestamp()");
 
     assertThat(worker.claimPartitionOf(work)).isEmpty();
     assertThat(settleOverdue()).containsExactly(NextState.FAILED);
 
     assertThat(store.state(work)).isEqualTo("failed");
-    assertThat(store.history(work)).isEqualTo("enqueued failed:" + code);
+    assertThat(store.history(work)).isEqualTo("enqueued failed:deadline_passed");
     assertThat(store.permits(work)).isEqualTo("null");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"deadline_at", "start_deadline_at"})
-  void expiredAmbiguousJob_isSuspended(String column) throws SQLException {
+  @CsvSource({"deadline_at, ambiguous_outcome", "repeat_until, reconciliation_required"})
+  void expiredAmbiguousJob_isSuspended(String column, String reason) throws SQLException {
     UUID work = write();
     worker.finish(worker.claim(work), Exit.UNKNOWN);
     store.change("dispatch", work, column + " = clock_timestamp()");
 
     assertThat(settleOverdue()).containsExactly(NextState.SUSPENDED);
 
-    assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+    assertThat(store.state(work)).isEqualTo("suspended/" + reason);
     assertThat(store.permits(work)).isEqualTo("unresolved");
   }
 

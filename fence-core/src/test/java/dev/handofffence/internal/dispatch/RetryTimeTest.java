@@ -131,14 +131,17 @@ class RetryTimeTest {
   @CsvSource({
     "deadline_at, 59 seconds, FAILED",
     "deadline_at, 1 hour, READY",
-    "start_deadline_at, 59 seconds, FAILED",
-    "start_deadline_at, 1 hour, READY",
+    "retry_until, 59 seconds, FAILED",
+    "retry_until, 1 hour, READY",
   })
   void retryAfterDeadline_isNotScheduled(String column, String left, NextState next)
       throws SQLException {
     UUID work = write(MINUTE);
     Claim claim = worker.claim(work);
-    store.change("dispatch", work, column + " = clock_timestamp() + interval '" + left + "'");
+    store.change(
+        "dispatch",
+        work,
+        column + " = clock_timestamp() + interval '" + left + "', due_at = leased_at");
 
     assertThat(worker.finish(claim, Exit.RETRY)).isEqualTo(next);
   }

@@ -79,6 +79,9 @@ class StoredDigestsTest {
                     WorkContract.of("name", TEXT, PayloadCodecs.bytes(), ProviderSafety.IDEMPOTENT)
                         .retryPolicy(RETRY),
                     contract("name", TEXT, ProviderSafety.PROVIDER_KEYED),
+                    contract("name", TEXT, ProviderSafety.PROVIDER_KEYED)
+                        .idempotencyWindow(Duration.ofDays(7)),
+                    BASE.retryPolicy(RETRY.jitter(0)),
                     BASE.retryPolicy(RetryPolicy.maxAttempts(9)),
                     BASE.retryPolicy(RETRY.backoff(Duration.ofSeconds(2), RETRY.maxDelay())),
                     BASE.retryPolicy(RETRY.backoff(RETRY.initialDelay(), Duration.ofMinutes(6))),
@@ -96,7 +99,7 @@ class StoredDigestsTest {
                         .maxAge(Duration.ofDays(1)))
                 .map(schedule -> new ContractRow(BASE, Optional.of(schedule)).key()));
 
-    assertThat(keys).hasSize(19).doesNotHaveDuplicates();
+    assertThat(keys).hasSize(21).doesNotHaveDuplicates();
   }
 
   @Test

@@ -11,6 +11,10 @@ final class Exits {
   static String describe(@Nullable WorkExit<?> exit) {
     if (exit instanceof WorkExit.RetryBeforeEffect<?> retry) {
       return "retryBeforeEffect(\"" + retry.code() + "\")";
+    } else if (exit instanceof WorkExit.Snooze<?> snooze) {
+      return "snooze(\"" + snooze.code() + "\", " + snooze.delay() + ")";
+    } else if (exit instanceof WorkExit.Throttled<?> throttled) {
+      return "throttled(\"" + throttled.code() + "\", " + throttled.delay() + ")";
     } else if (exit instanceof WorkExit.FailedWithoutEffect<?> failed) {
       return "failedWithoutEffect(\"" + failed.code() + "\")";
     } else if (exit instanceof WorkExit.Ambiguous<?> ambiguous) {

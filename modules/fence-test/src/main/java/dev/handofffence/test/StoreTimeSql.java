@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jooq.DSLContext;
 
 /**
@@ -17,7 +18,7 @@ final class StoreTimeSql {
       """
       (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
        union all select deadline_at, revision from durable.dispatch where state = 'ready'
-       union all select start_deadline_at, revision from durable.dispatch where state = 'ready'
+       union all select repeat_until, revision from durable.dispatch where state = 'ready'
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
        union all select due_at, attempts from durable.completion_event) as event
@@ -67,13 +68,14 @@ final class StoreTimeSql {
 
   static void pass(DSLContext tx, Duration time) {
     showAllScopes(tx);
-    long micros = time.truncatedTo(ChronoUnit.MICROS).toNanos() / 1_000;
+    long micros = TimeUnit.MICROSECONDS.convert(time);
     tx.execute(
         """
         update durable.dispatch
         set due_at = due_at - passed, leased_at = leased_at - passed,
             lease_expires_at = lease_expires_at - passed, deadline_at = deadline_at - passed,
-            start_deadline_at = start_deadline_at - passed, reconcile_at = reconcile_at - passed,
+            not_before = not_before - passed, retry_until = retry_until - passed,
+            repeat_until = repeat_until - passed, reconcile_at = reconcile_at - passed,
             cancel_requested_at = cancel_requested_at - passed
         from (select ? * interval '1 microsecond') as time (passed)
         """,
@@ -82,7 +84,7 @@ final class StoreTimeSql {
         """
         update durable.work
         set enqueued_at = enqueued_at - passed, finished_at = finished_at - passed,
-            deadline_at = deadline_at - passed
+            deadline_at = deadline_at - passed, not_before = not_before - passed
         from (select ? * interval '1 microsecond') as time (passed)
         """,
         micros);

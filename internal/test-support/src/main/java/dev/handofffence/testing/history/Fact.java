@@ -2,6 +2,7 @@ package dev.handofffence.testing.history;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -186,7 +187,8 @@ sealed interface Fact {
       int maxAttempts,
       Duration retryInitial,
       Duration retryMaximum,
-      @Nullable Duration maxAge,
+      double jitter,
+      @Nullable Duration idempotencyWindow,
       List<Duration> plan,
       Duration lease,
       Duration attemptTimeout,
@@ -201,13 +203,14 @@ sealed interface Fact {
       return lease.compareTo(retryInitial) < 0 ? retryInitial : lease;
     }
 
-    /** min(maximum, initial × 2^(n-1)) after attempt n. */
+    /** min(maximum, initial × 2^(n-1)) after attempt n, less the maximum jitter. */
     Duration delayAfter(int attempt) {
       Duration delay = retryInitial;
       for (int n = 1; n < attempt && delay.compareTo(retryMaximum) < 0; n++) {
         delay = delay.multipliedBy(2);
       }
-      return delay.compareTo(retryMaximum) < 0 ? delay : retryMaximum;
+      long nanos = Math.min(delay.toNanos(), retryMaximum.toNanos());
+      return Duration.ofNanos((long) (nanos * (1 - jitter))).truncatedTo(ChronoUnit.MICROS);
     }
   }
 }

@@ -162,7 +162,7 @@ public enum Rule {
     }
   },
 
-  CLAIMED_ONLY_WHEN_DUE("is due, and has passed neither its deadline nor its start deadline") {
+  CLAIMED_ONLY_WHEN_DUE("is due, and has passed neither its deadline nor its idempotency window") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.all(Permit.class)
@@ -170,7 +170,6 @@ public enum Rule {
           .filter(
               permit ->
                   work.isPastDeadline(permit.at())
-                      || work.isPastStartDeadline(permit.at())
                       || (permit.at().isBefore(work.firstDue(permit.attempt()))
                           && !work.isDecided(Instant.MIN, permit.at())));
     }
@@ -310,6 +309,16 @@ public enum Rule {
       return work.successions()
           .filter(pair -> !work.isRepeatable() && !pair.first().is("no_effect"))
           .map(Succession::next);
+    }
+  },
+
+  REPEAT_FITS_THE_WINDOW(
+      "An ambiguous job is repeated only if the whole attempt fits into its idempotency window.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Permit.class)
+          .filter(permit -> permit.worker() != null)
+          .filter(work::missesWindow);
     }
   },
 

@@ -35,10 +35,10 @@ final class StoreReader {
 
   private static final String CONTRACTS =
       """
-      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_on_completion,
+      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, notify_on_completion, retry_jitter,
              extract(epoch FROM retry_initial) * 1000000 AS retry_initial,
              extract(epoch FROM retry_maximum) * 1000000 AS retry_maximum,
-             extract(epoch FROM max_age) * 1000000 AS max_age,
+             extract(epoch FROM idempotency_window) * 1000000 AS idempotency_window,
              extract(epoch FROM lease_duration) * 1000000 AS lease_duration,
              extract(epoch FROM attempt_timeout) * 1000000 AS attempt_timeout
       FROM durable.contract
@@ -102,7 +102,10 @@ final class StoreReader {
         row.getInt("max_attempts"),
         micros(row.getLong("retry_initial")),
         micros(row.getLong("retry_maximum")),
-        row.getObject("max_age") == null ? null : micros(row.getLong("max_age")),
+        row.getDouble("retry_jitter"),
+        row.getObject("idempotency_window") == null
+            ? null
+            : micros(row.getLong("idempotency_window")),
         plan(row),
         micros(row.getLong("lease_duration")),
         micros(row.getLong("attempt_timeout")),

@@ -91,15 +91,14 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .anyMatch(deadline -> !moment.isBefore(deadline));
   }
 
-  /**
-   * Returns whether the start deadline has passed. The request's delay is known only if the enqueue
-   * was acknowledged.
-   */
-  boolean isPastStartDeadline(Instant moment) {
-    return all(Work.class)
-        .filter(row -> row.contract().maxAge() != null)
-        .filter(row -> !row.contract().plan().isEmpty() || enqueueResults().findAny().isPresent())
-        .anyMatch(row -> !moment.isBefore(firstDue(1).plus(row.contract().maxAge())));
+  /** Returns whether the attempt could outlast the window of an earlier unresolved attempt. */
+  boolean missesWindow(Permit repeat) {
+    return contract()
+        .filter(contract -> contract.idempotencyWindow() != null)
+        .map(
+            contract ->
+                repeat.at().plus(contract.attemptTimeout()).minus(contract.idempotencyWindow()))
+        .anyMatch(limit -> permits("unresolved").anyMatch(first -> !first.at().isAfter(limit)));
   }
 
   /** Returns the earliest due time allowed by the request and the retry schedule. */

@@ -159,6 +159,10 @@ class RuleTest {
         ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
     rule(
+        Rule.REPEAT_FITS_THE_WINDOW,
+        ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_010, 5_100)),
+        ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_009, 5_100)));
+    rule(
         Rule.NO_SECOND_EFFECT,
         succeeded("manual_resolution").and(effect(50)),
         succeeded("provider_keyed").and(effect(50)));
@@ -225,21 +229,6 @@ class RuleTest {
     HistoryBuilder ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
 
     assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(ended.history())).isNotEmpty();
-  }
-
-  /** The request's delay does not count toward the maximum age. */
-  @Test
-  void ageOfAJob_countsFromWhenItWasDue() {
-    HistoryBuilder delayed =
-        accepted("idempotent")
-            .without(Enqueued.class)
-            .and(new Enqueued(at(1), WORK, "tenant/command", Duration.ofSeconds(1), null));
-
-    delayed.and(permit(1, 1, "unresolved", 10_999, 11_100));
-    assertThat(Rule.CLAIMED_ONLY_WHEN_DUE.breaches(delayed.history())).isEmpty();
-
-    delayed.and(permit(2, 2, "unresolved", 11_000, 11_100));
-    assertThat(Rule.CLAIMED_ONLY_WHEN_DUE.breaches(delayed.history())).isNotEmpty();
   }
 
   @Test

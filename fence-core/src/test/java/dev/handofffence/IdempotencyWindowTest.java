@@ -1,0 +1,129 @@
+package dev.handofffence;
+
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Billing;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** No path repeats an ambiguous effect after the provider may have forgotten its key. */
+class IdempotencyWindowTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("incident");
+
+  @AutoClose private static final Store store = new Store();
+
+  private final Billing billing = new Billing(store);
+
+  @Test
+  void workersDownPastTheWindow_jobIsSuspended() {
+    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+
+    assertNotRepeatedAfter(ofHours(46), contract);
+  }
+
+  @Test
+  void scheduledRetryPastTheWindow_isNotPlanned() {
+    WorkContract<String, String> contract =
+        loseResponse(RetryPolicy.schedule(List.of(Duration.ZERO, ofDays(3), ofDays(7))));
+
+    assertNotRepeatedAfter(ofDays(3), contract);
+  }
+
+  @Test
+  void laterAmbiguousAttempts_doNotExtendTheWindow() {
+    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    billing.pass(ofHours(20));
+    billing.chargeAndLoseResponse(contract);
+    assertThat(billing.job("order").attempt()).isEqualTo(2);
+
+    assertNotRepeatedAfter(ofHours(5), contract);
+  }
+
+  @Test
+  void attemptThatCouldOutlastTheWindow_doesNotStart() {
+    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+
+    assertNotRepeatedAfter(ofHours(24).minus(contract.timeout()), contract);
+  }
+
+  @Test
+  void operatorRetryPastTheWindow_isRefused() {
+    WorkContract<String, String> contract = loseResponse(RetryPolicy.maxAttempts(1));
+    billing.pass(ofDays(30));
+
+    CommandResult result = store.operator().retry(billing.all().withKey("order"), AUDIT);
+
+    assertNotRepeatedAfter(Duration.ZERO, contract);
+    assertThat(result).hasToString("0 changed, 1 refused with DUR130");
+  }
+
+  @Test
+  void delayedJobStartedEarly_countsFromItsAttempt() {
+    WorkContract<String, String> contract = keyed(Store.MUCH_LATER.maxAge(ofHours(20)));
+    billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(7)));
+    store.operator().retry(billing.all().withKey("order"), AUDIT);
+    billing.chargeAndLoseResponse(contract);
+
+    assertNotRepeatedAfter(ofHours(25), contract);
+  }
+
+  @Test
+  void releaseAfterRestore_countsFromTheEnqueueTime() {
+    WorkContract<String, String> contract = keyed(Store.MUCH_LATER);
+    billing.queue().enqueueAndCommit(contract.request("old", "x"));
+    billing.pass(ofHours(25));
+    billing.queue().enqueueAndCommit(contract.request("recent", "x"));
+    store.rotateEpoch();
+
+    store.operator().releaseAfterRestore(billing.all(), AUDIT);
+    billing.charge(contract);
+
+    assertThat(billing.job("old").state()).isEqualTo(WorkState.SUSPENDED);
+    assertThat(billing.job("recent").state()).isEqualTo(WorkState.SUCCEEDED);
+  }
+
+  @Test
+  void evidenceOfNoEffect_startsANewWindowAndKeepsTheRetryBudget() {
+    WorkContract<String, String> contract =
+        keyed(RetryPolicy.during(ofDays(1)).backoff(ofHours(1), ofHours(1)));
+    billing.queue().enqueueAndCommit(contract.request("order", "x"));
+    billing.exitWith(contract, WorkExit.ambiguous("timeout"));
+    billing.pass(ofDays(3));
+    billing.charge(contract);
+    billing.pass(ofDays(3));
+
+    store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
+    billing.chargeAndLoseResponse(contract);
+    billing.pass(ofHours(1));
+    billing.charge(contract);
+
+    assertThat(billing.job("order").state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(billing.charges()).isOne();
+  }
+
+  private void assertNotRepeatedAfter(Duration time, WorkContract<String, String> contract) {
+    billing.pass(time);
+    billing.charge(contract);
+    assertThat(billing.charges()).isOne();
+    assertThat(billing.job("order").state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  private WorkContract<String, String> loseResponse(RetryPolicy policy) {
+    WorkContract<String, String> contract = keyed(policy);
+    billing.queue().enqueueAndCommit(contract.request("order", "x"));
+    billing.chargeAndLoseResponse(contract);
+    return contract;
+  }
+
+  private static WorkContract<String, String> keyed(RetryPolicy policy) {
+    return Store.definition(ProviderSafety.PROVIDER_KEYED, policy);
+  }
+}
