@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 /** Registers the worker's health indicator on Spring Boot 3. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
-@ConditionalOnBean(Worker.class)
+@ConditionalOnBean({Database.class, Worker.class})
 @ConditionalOnEnabledHealthIndicator("fence")
 class Boot3HealthAutoConfiguration {
 

@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Bean;
 /** Registers the worker's health indicator on Spring Boot 4, which relocated the health API. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
-@ConditionalOnBean(Worker.class)
+@ConditionalOnBean({Database.class, Worker.class})
 @ConditionalOnEnabledHealthIndicator("fence")
 class Boot4HealthAutoConfiguration {
 

@@ -4,13 +4,14 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.spring.FenceProperties.Credentials;
 import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.Optional;
+import java.util.Properties;
 import javax.sql.DataSource;
-import org.postgresql.ds.PGSimpleDataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.UserCredentialsDataSourceAdapter;
 
 /**
  * The application's database. Data sources for other roles are not beans, because a second
@@ -19,8 +20,10 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 final class Database {
 
   private final DataSource source;
+  private final @Nullable String roleUrl;
 
-  private Database(DataSource source) {
+  private Database(DataSource source, @Nullable String roleUrl) {
+    this.roleUrl = roleUrl;
     this.source =
         source instanceof TransactionAwareDataSourceProxy proxy
                 && proxy.getTargetDataSource() != null
@@ -30,20 +33,16 @@ final class Database {
 
   static Database of(FenceProperties properties, BeanFactory beans) {
     if (properties.datasource() != null) {
-      return new Database(beans.getBean(properties.datasource(), DataSource.class));
+      return new Database(
+          beans.getBean(properties.datasource(), DataSource.class), properties.roleUrl());
     }
-    ObjectProvider<DataSource> candidates = beans.getBeanProvider(DataSource.class);
-    DataSource only = candidates.getIfUnique();
-    if (only != null) {
-      return new Database(only);
-    } else if (candidates.stream().findAny().isPresent()) {
+    DataSource only = beans.getBeanProvider(DataSource.class).getIfUnique();
+    if (only == null) {
       throw new SetupException(
           "The application has several DataSource beans, and none of them is primary.",
           "Set fence.datasource to the name of the bean that the queue should use.");
     }
-    throw new SetupException(
-        "The application has no DataSource bean.",
-        "Add spring-boot-starter-jdbc and set spring.datasource.url to a PostgreSQL database.");
+    return new Database(only, properties.roleUrl());
   }
 
   DataSource source() {
@@ -52,25 +51,19 @@ final class Database {
 
   /** Returns an unpooled data source for the same database with other credentials. */
   DataSource as(Credentials credentials) {
-    PGSimpleDataSource other = new PGSimpleDataSource();
-    other.setUrl(readMetadata(DatabaseMetaData::getURL));
-    other.setUser(credentials.username());
-    other.setPassword(credentials.password());
+    var other = new UserCredentialsDataSourceAdapter();
+    other.setTargetDataSource(
+        roleUrl == null ? DriverSettings.of(source) : DriverSettings.of(roleUrl, new Properties()));
+    other.setUsername(credentials.username());
+    Optional.ofNullable(credentials.password()).ifPresent(other::setPassword);
     return other;
   }
 
   /** Returns the application's database role. */
   String user() {
-    return readMetadata(DatabaseMetaData::getUserName);
-  }
 
-  private interface MetadataReader {
-    String of(DatabaseMetaData details) throws SQLException;
-  }
-
-  private String readMetadata(MetadataReader reader) {
     try (Connection connection = source.getConnection()) {
-      return reader.of(connection.getMetaData());
+      return connection.getMetaData().getUserName();
     } catch (SQLException e) {
       throw new FenceException(Problem.STORE_UNAVAILABLE, null, e);
     }

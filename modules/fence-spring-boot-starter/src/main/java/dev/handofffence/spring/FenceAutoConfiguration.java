@@ -13,18 +13,21 @@ import dev.handofffence.worker.Worker;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -40,8 +43,16 @@ import org.springframework.util.function.SingletonSupplier;
       "org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration",
       "org.springframework.boot.jooq.autoconfigure.JooqAutoConfiguration"
     })
+@ConditionalOnClass(DataSourceUtils.class)
+@ConditionalOnBean(DataSource.class)
+@ConditionalOnProperty(name = "fence.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(FenceProperties.class)
 class FenceAutoConfiguration {
+
+  @Bean
+  static LiveTransactions fenceLiveTransactions() {
+    return new LiveTransactions();
+  }
 
   @Bean
   Database fenceDatabase(FenceProperties properties, BeanFactory beans) {
@@ -78,7 +89,7 @@ class FenceAutoConfiguration {
         .ifPresent(queue::handoffStatementTimeout);
     Optional.ofNullable(properties.handoff().idleTimeout()).ifPresent(queue::handoffIdleTimeout);
     listeners.orderedStream().forEach(queue::listener);
-    return queue.build();
+    return ExceptionTranslation.around(WorkQueue.class, queue.build());
   }
 
   /** Returns the application's jOOQ configuration, which also applies to handoffs. */
@@ -125,8 +136,10 @@ class FenceAutoConfiguration {
   WorkOperator workOperator(
       FenceProperties properties, Database fenceDatabase, SchemaDeployment fenceSchemaDeployment) {
     Credentials credentials = properties.operator();
-    return WorkOperator.of(
-        credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials));
+    return ExceptionTranslation.around(
+        WorkOperator.class,
+        WorkOperator.of(
+            credentials == null ? fenceDatabase.source() : fenceDatabase.as(credentials)));
   }
 
   /** The unused queue parameter ensures that the schema is validated first. */

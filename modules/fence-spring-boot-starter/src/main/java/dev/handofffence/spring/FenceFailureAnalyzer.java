@@ -50,6 +50,9 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       case STORE_UNAVAILABLE ->
           "Check spring.datasource.url, the network and the server. If fence.owner or"
               + " fence.dispatcher is set, also check those credentials.";
+      case UNSUPPORTED_DATABASE ->
+          "Set spring.datasource.url to a PostgreSQL database, or set fence.enabled=false in"
+              + " profiles and tests that use another database.";
       case STORE_MISMATCH ->
           "The database contains a different store. Check spring.datasource.url and fence.store-id.";
       case SCHEMA_INCONSISTENT ->

@@ -10,13 +10,18 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Configuration properties. The parameter descriptions become the IDE metadata.
  *
+ * @param enabled Whether to configure Handoff Fence.
+ * @param roleUrl JDBC URL for additional roles. Defaults to the URL and driver properties of the
+ *     application's pool.
  * @param datasource Name of the DataSource bean to use if there are several candidates.
  * @param storeId Expected store ID. Startup fails if the database contains a different store.
  * @param epoch Expected epoch. Defaults to the epoch that is active at startup.
  */
 @ConfigurationProperties("fence")
 record FenceProperties(
+    @DefaultValue("true") boolean enabled,
     @DefaultValue Schema schema,
+    @Nullable String roleUrl,
     @Nullable String datasource,
     @Nullable UUID storeId,
     @Nullable UUID epoch,

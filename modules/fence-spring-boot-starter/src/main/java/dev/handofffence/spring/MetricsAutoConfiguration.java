@@ -20,7 +20,7 @@ import org.springframework.context.annotation.Bean;
       "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration"
     })
 @ConditionalOnClass(MeterRegistry.class)
-@ConditionalOnBean(MeterRegistry.class)
+@ConditionalOnBean({Database.class, MeterRegistry.class})
 class MetricsAutoConfiguration {
 
   /** Registered with the queue like any other listener bean. */

@@ -1,6 +1,8 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.TransactionRunner;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -9,6 +11,8 @@ import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DefaultConfiguration;
+import org.postgresql.PGConnection;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -71,10 +75,16 @@ final class SpringTransactions implements TransactionRunner {
 
   @Override
   public Optional<Configuration> current() {
-    return TransactionSynchronizationManager.isActualTransactionActive()
-            && TransactionSynchronizationManager.hasResource(database)
-        ? Optional.of(joined())
-        : Optional.empty();
+    return LiveTransactions.existsOn(database) ? Optional.of(joined()) : Optional.empty();
+  }
+
+  @Override
+  public boolean isOutsideTransaction(Connection connection) throws SQLException {
+    return TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder bound
+        && bound.getConnectionHandle() != null
+        && !LiveTransactions.existsOn(database)
+        && bound.getConnection().unwrap(PGConnection.class)
+            == connection.unwrap(PGConnection.class);
   }
 
   private Configuration joined() {

@@ -17,7 +17,7 @@ import org.springframework.context.annotation.Bean;
       "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration"
     })
 @ConditionalOnClass(OpenTelemetry.class)
-@ConditionalOnBean(OpenTelemetry.class)
+@ConditionalOnBean({Database.class, OpenTelemetry.class})
 class TracingAutoConfiguration {
 
   /** Registered with the queue like any other listener bean. */

@@ -1,6 +1,7 @@
 package dev.handofffence.spring;
 
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.beans.factory.ObjectProvider;
@@ -30,12 +31,17 @@ final class TransactionManagers {
     return matching.get(0);
   }
 
-  /** The JDBC, JPA and Hibernate managers expose their DataSource without a common interface. */
   private static boolean manages(PlatformTransactionManager manager, DataSource database) {
+    return dataSource(manager).filter(managed -> isSame(managed, database)).isPresent();
+  }
+
+  /** The JDBC, JPA and Hibernate managers expose their DataSource without a common interface. */
+  static Optional<DataSource> dataSource(PlatformTransactionManager manager) {
     BeanWrapperImpl properties = new BeanWrapperImpl(manager);
     return properties.isReadableProperty("dataSource")
-        && properties.getPropertyValue("dataSource") instanceof DataSource managed
-        && isSame(managed, database);
+            && properties.getPropertyValue("dataSource") instanceof DataSource managed
+        ? Optional.of(managed)
+        : Optional.empty();
   }
 
   private static boolean isSame(DataSource managed, DataSource database) {

@@ -85,8 +85,9 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void missingDatabase_isNamed() {
-    assertThat(startWith(DEPLOY).getAction()).contains("spring.datasource.url");
+  void otherDatabase_suggestsDisabling() {
+    assertThat(analyze(new FenceException(Problem.UNSUPPORTED_DATABASE)).getAction())
+        .contains("fence.enabled=false");
   }
 
   static class NoManager {

@@ -22,7 +22,6 @@ import org.springframework.orm.jpa.EntityManagerFactoryUtils;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
-import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests the transaction integration with JPA, which also requires flushing. */
 class SpringTransactionsTest {
@@ -41,7 +40,7 @@ class SpringTransactionsTest {
     @Id String text = "";
   }
 
-  private static EntityManagerFactory entities(DataSource source) {
+  static EntityManagerFactory entities(DataSource source) {
     LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
     HibernateJpaVendorAdapter hibernate = new HibernateJpaVendorAdapter();
     hibernate.setGenerateDdl(true);
@@ -81,18 +80,6 @@ class SpringTransactionsTest {
   void applicationConfiguration_isNotModified() {
     assertThat(transactions.<Integer>inNewTransaction(tx -> tx.data().size())).isEqualTo(1);
     assertThat(settings.data()).isEmpty();
-  }
-
-  @Test
-  void currentTransaction_isJoined() {
-    assertThat(transactions.current()).isEmpty();
-    new TransactionTemplate(manager)
-        .executeWithoutResult(
-            status -> {
-              write("joined");
-              status.flush();
-              assertThat(transactions.current().map(tx -> count(tx, "joined"))).contains(1);
-            });
   }
 
   @Test

@@ -1,0 +1,73 @@
+package dev.handofffence.spring;
+
+import com.zaxxer.hikari.HikariConfigMXBean;
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.util.PropertyElf;
+import java.util.Properties;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
+import org.springframework.beans.BeanUtils;
+import org.springframework.boot.jdbc.DataSourceUnwrapper;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Derives unpooled data sources that keep the application's driver settings, such as TLS. A
+ * connection's metadata is not enough, because its URL omits settings passed as properties.
+ */
+final class DriverSettings {
+
+  private static final boolean HIKARI_PRESENT =
+      ClassUtils.isPresent(
+          "com.zaxxer.hikari.HikariDataSource", DriverSettings.class.getClassLoader());
+
+  private DriverSettings() {}
+
+  /** Returns a data source that honors {@link DataSource#getConnection(String, String)}. */
+  static DataSource of(DataSource source) {
+    DataSource unpooled = HIKARI_PRESENT ? Hikari.unpooled(source) : null;
+    if (unpooled == null) {
+      unpooled = DataSourceUnwrapper.unwrap(source, PGSimpleDataSource.class);
+    }
+    if (unpooled == null) {
+      throw new SetupException(
+          "The driver settings of "
+              + source.getClass().getName()
+              + " cannot be copied to the connections of additional roles.",
+          "Set fence.role-url to the database's JDBC URL, including all TLS settings.");
+    }
+    return unpooled;
+  }
+
+  /** Removes credentials from the URL, because the driver would prefer them to the role's. */
+  static DataSource of(String url, Properties properties) {
+    return new DriverManagerDataSource(
+        url.replaceAll("(?<=[?&])(user|password)=[^&]*&?", ""), properties);
+  }
+
+  /** Loaded only if HikariCP is on the class path. */
+  private static final class Hikari {
+
+    static @Nullable DataSource unpooled(DataSource source) {
+      HikariDataSource pool =
+          DataSourceUnwrapper.unwrap(source, HikariConfigMXBean.class, HikariDataSource.class);
+      if (pool == null) {
+        return null;
+      } else if (pool.getDataSource() != null) {
+        return of(pool.getDataSource());
+      } else if (pool.getDataSourceClassName() != null) {
+        DataSource driver =
+            BeanUtils.instantiateClass(
+                ClassUtils.resolveClassName(pool.getDataSourceClassName(), null), DataSource.class);
+        PropertyElf.setTargetFromProperties(driver, pool.getDataSourceProperties());
+        return driver;
+      }
+      Properties properties = new Properties();
+      // The driver ignores values that are not strings, such as ssl=true given as a Boolean.
+      pool.getDataSourceProperties().forEach((key, value) -> properties.put(key, value.toString()));
+      properties.remove("password");
+      return pool.getJdbcUrl() == null ? null : of(pool.getJdbcUrl(), properties);
+    }
+  }
+}

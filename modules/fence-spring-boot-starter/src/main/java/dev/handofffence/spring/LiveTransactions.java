@@ -1,0 +1,115 @@
+package dev.handofffence.spring;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Tracks which thread-bound connections have a transaction that has not completed.
+ *
+ * <p>Spring does not expose this. It reports an active transaction and a bound connection during
+ * after-commit callbacks, and also inside a transaction on another DataSource.
+ */
+final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
+
+  @Override
+  public int getOrder() {
+    return HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (bean instanceof AbstractPlatformTransactionManager manager) {
+      var listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
+      listeners.add(
+          0,
+          new BeginListener(SingletonSupplier.of(() -> TransactionManagers.dataSource(manager))));
+      manager.setTransactionExecutionListeners(listeners);
+    }
+    return bean;
+  }
+
+  /**
+   * Returns whether this thread has a live transaction on a DataSource.
+   *
+   * @throws FenceException DUR101 if that is unknown
+   */
+  static boolean existsOn(DataSource source) {
+    Object holder = TransactionSynchronizationManager.getResource(source);
+    if (holder == null) {
+      return false;
+    } else if (TransactionSynchronizationManager.hasResource(new Live(holder))) {
+      return true;
+    } else if (isUntracked()) {
+      throw new FenceException(
+          Problem.TRANSACTION_REQUIRED,
+          "The current transaction's manager is not a bean of the queue's application context, so"
+              + " the queue cannot tell whether it will commit. Declare the manager as a bean.");
+    }
+    return false;
+  }
+
+  private static boolean isUntracked() {
+    return TransactionSynchronizationManager.isActualTransactionActive()
+        && TransactionSynchronizationManager.isSynchronizationActive()
+        && TransactionSynchronizationManager.getSynchronizations().stream()
+            .noneMatch(Completion.class::isInstance);
+  }
+
+  /** A resource key that is bound for the duration of a connection holder's transaction. */
+  private record Live(Object holder) {}
+
+  private record BeginListener(Supplier<Optional<DataSource>> source)
+      implements TransactionExecutionListener {
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+      if (failure != null
+          || !transaction.isNewTransaction()
+          || !TransactionSynchronizationManager.isSynchronizationActive()) {
+        return;
+      }
+      Optional<Live> started =
+          source
+              .get()
+              .map(TransactionSynchronizationManager::getResource)
+              .map(Live::new)
+              // A JDBC manager reuses the connection of an enclosing JPA transaction.
+              .filter(live -> !TransactionSynchronizationManager.hasResource(live));
+      started.ifPresent(live -> TransactionSynchronizationManager.bindResource(live, true));
+      TransactionSynchronizationManager.registerSynchronization(new Completion(started));
+    }
+  }
+
+  /** Runs before the application's callbacks. */
+  private record Completion(Optional<Live> transaction)
+      implements TransactionSynchronization, PriorityOrdered {
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void afterCommit() {
+      afterCompletion(STATUS_COMMITTED);
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      transaction.ifPresent(TransactionSynchronizationManager::unbindResourceIfPossible);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.spring.FenceProperties.Credentials;
+import dev.handofffence.testing.PostgresServer;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** Additional roles connect with the application's driver settings and their own credentials. */
+class RoleConnectionsTest {
+
+  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final String ROLE = "fence_spring_operator";
+  private static final String URL =
+      PostgresServer.shared().jdbcUrl(DATABASE.name()).replaceFirst("\\?.*", "");
+
+  @BeforeAll
+  static void createRole() {
+    DATABASE.createRole(ROLE);
+  }
+
+  @Test
+  void poolProperties_areInheritedThroughAWrapper() {
+    try (HikariDataSource pool = pool()) {
+      pool.setJdbcUrl(URL + "?user=" + DATABASE.username() + "&password=test&connectTimeout=300");
+      assertThat(session(new LazyConnectionDataSourceProxy(pool), null)).isEqualTo(ROLE + " shop");
+    }
+  }
+
+  @Test
+  void tlsRequirement_isInherited() {
+    try (HikariDataSource pool = pool()) {
+      pool.setJdbcUrl(URL);
+      pool.addDataSourceProperty("sslmode", "verify-full");
+      assertThatThrownBy(() -> session(pool, null)).hasStackTraceContaining("SSL");
+    }
+  }
+
+  @Test
+  void dataSourceClassProperties_areInherited() {
+    try (HikariDataSource pool = pool()) {
+      pool.setDataSourceClassName(PGSimpleDataSource.class.getName());
+      pool.addDataSourceProperty("url", URL);
+      assertThat(session(pool, null)).isEqualTo(ROLE + " shop");
+    }
+  }
+
+  @Test
+  void unknownPool_needsAnExplicitUrl() {
+    DataSource unknown = new SingleConnectionDataSource(URL, true);
+    assertThatThrownBy(() -> session(unknown, null))
+        .isInstanceOfSatisfying(
+            SetupException.class, e -> assertThat(e.fix()).contains("fence.role-url"));
+    assertThat(session(unknown, URL + "?ApplicationName=shop")).isEqualTo(ROLE + " shop");
+  }
+
+  private static HikariDataSource pool() {
+    HikariDataSource pool = new HikariDataSource();
+    pool.addDataSourceProperty("ApplicationName", "shop");
+    return pool;
+  }
+
+  private static @Nullable String session(DataSource source, @Nullable String roleUrl) {
+    var beans = new StaticListableBeanFactory(Map.of("dataSource", source));
+    var settings =
+        new MapConfigurationPropertySource(
+            roleUrl == null ? Map.of() : Map.of("fence.role-url", roleUrl));
+    Database database =
+        Database.of(new Binder(settings).bindOrCreate("fence", FenceProperties.class), beans);
+    return new JdbcTemplate(database.as(new Credentials(ROLE, TestDatabase.PASSWORD)))
+        .queryForObject(
+            "select session_user || ' ' || current_setting('application_name')", String.class);
+  }
+}

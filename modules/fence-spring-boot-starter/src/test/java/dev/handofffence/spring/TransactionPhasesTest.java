@@ -1,0 +1,285 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.Work;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
+import dev.handofffence.spring.SmallContext.OneDatabase;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jooq.Configuration;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** A write that returns is stored, with every transaction manager, pool setting and phase. */
+class TransactionPhasesTest {
+
+  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final Map<Setup, AnnotationConfigApplicationContext> CONTEXTS =
+      new EnumMap<>(Setup.class);
+
+  enum Setup {
+    JDBC,
+    JDBC_MANUAL_COMMIT,
+    JPA,
+    JPA_MANUAL_COMMIT
+  }
+
+  static class Pool {
+    @Bean
+    HikariDataSource dataSource(TestDatabase database, Environment environment) {
+      HikariDataSource pool = new HikariDataSource();
+      pool.setDataSource(new OneDatabase().dataSource(database));
+      pool.setMinimumIdle(0);
+      pool.setAutoCommit(environment.getRequiredProperty("autocommit", Boolean.class));
+      return pool;
+    }
+
+    @Bean
+    PlatformTransactionManager otherManager(TestDatabase database) {
+      return new JdbcTransactionManager(new OneDatabase().dataSource(database));
+    }
+  }
+
+  static class Jdbc {
+    @Bean
+    PlatformTransactionManager manager(DataSource source) {
+      return new JdbcTransactionManager(source);
+    }
+  }
+
+  static class Jpa {
+    @Bean
+    PlatformTransactionManager manager(DataSource source) {
+      return new JpaTransactionManager(SpringTransactionsTest.entities(source));
+    }
+  }
+
+  private final String scope = UUID.randomUUID().toString();
+  private Setup setup = Setup.JDBC;
+
+  @AfterAll
+  static void closeContexts() {
+    CONTEXTS.values().forEach(AnnotationConfigApplicationContext::close);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void beforeTheCommit_writesJoinTheTransaction(Setup setup) {
+    this.setup = setup;
+    queue().enqueueAndCommit(request("waiting"));
+    transaction("manager")
+        .executeWithoutResult(
+            status ->
+                TransactionSynchronizationManager.registerSynchronization(
+                    new TransactionSynchronization() {
+                      @Override
+                      public void beforeCommit(boolean readOnly) {
+                        queue().enqueue(request("commit"));
+                        queue().cancel(Ping.CONTRACT, "waiting");
+                      }
+
+                      @Override
+                      public void beforeCompletion() {
+                        queue().enqueue(request("completion"));
+                      }
+                    }));
+    assertThat(state("commit")).contains(WorkState.READY);
+    assertThat(state("completion")).contains(WorkState.READY);
+    assertThat(state("waiting")).contains(WorkState.CANCELED);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void afterCompletion_writesCommitSeparatelyOrThrow(Setup setup) {
+    this.setup = setup;
+    List<String> phases = List.of("commit", "completion", "rollback");
+    phases.forEach(phase -> queue().enqueueAndCommit(request(phase)));
+    TransactionSynchronization listener =
+        new TransactionSynchronization() {
+          @Override
+          public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+          }
+
+          @Override
+          public void afterCommit() {
+            writeOutsideATransaction("commit");
+          }
+
+          @Override
+          public void afterCompletion(int status) {
+            writeOutsideATransaction(status == STATUS_COMMITTED ? "completion" : "rollback");
+          }
+        };
+    transaction("manager")
+        .executeWithoutResult(
+            status -> TransactionSynchronizationManager.registerSynchronization(listener));
+    transaction("manager")
+        .executeWithoutResult(
+            status -> {
+              TransactionSynchronizationManager.registerSynchronization(listener);
+              status.setRollbackOnly();
+            });
+
+    phases.forEach(this::assertWritten);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void boundConnectionWithoutItsOwnTransaction_isNotJoined(Setup setup) {
+    this.setup = setup;
+    queue().enqueueAllAndCommit(List.of(request("other"), request("supports")));
+    transaction("otherManager")
+        .executeWithoutResult(
+            status -> {
+              writeOutsideATransaction("other");
+              status.setRollbackOnly();
+            });
+    TransactionTemplate supports = transaction("manager");
+    supports.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
+    supports.executeWithoutResult(status -> writeOutsideATransaction("supports"));
+
+    assertWritten("other");
+    assertWritten("supports");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void innerTransactions_leaveTheOuterOneJoinable(Setup setup) {
+    this.setup = setup;
+    transaction("manager")
+        .executeWithoutResult(
+            outer -> {
+              newTransaction().executeWithoutResult(inner -> queue().enqueue(request("new")));
+              transaction("otherManager")
+                  .executeWithoutResult(inner -> queue().enqueue(request("inner")));
+              queue().in(DataSourceUtils.getConnection(source())).enqueue(request("outer"));
+              outer.setRollbackOnly();
+            });
+
+    assertThat(state("new")).isPresent();
+    assertThat(state("inner")).isEmpty();
+    assertThat(state("outer")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void serializationFailure_isTranslated(Setup setup) {
+    this.setup = setup;
+    queue().enqueueAndCommit(request("first"));
+    TransactionTemplate serializable = transaction("manager");
+    serializable.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+    assertThatThrownBy(
+            () ->
+                serializable.executeWithoutResult(
+                    status -> {
+                      queue().enqueue(request("mine"));
+                      newTransaction()
+                          .executeWithoutResult(inner -> queue().enqueue(request("raced")));
+                      queue().enqueue(request("raced"));
+                    }))
+        .isInstanceOf(ConcurrencyFailureException.class)
+        .hasMessageContaining("40001");
+
+    serializable.executeWithoutResult(
+        status -> queue().enqueueAll(List.of(request("mine"), request("raced"))));
+    assertThat(state("mine")).isPresent();
+  }
+
+  @Test
+  void managerThatIsNotABean_isRejected() {
+    new TransactionTemplate(new JdbcTransactionManager(source()))
+        .executeWithoutResult(
+            status ->
+                assertThatThrownBy(() -> queue().cancel(Ping.CONTRACT, "k"))
+                    .hasMessageContainingAll("DUR101", "bean"));
+  }
+
+  /** Spring swallows failures after completion, so {@link #assertWritten} checks the last steps. */
+  private void writeOutsideATransaction(String key) {
+    new JdbcTemplate(source()).execute("select 1"); // binds a connection and may send BEGIN
+    Configuration jooq =
+        DSL.using(new TransactionAwareDataSourceProxy(source()), SQLDialect.POSTGRES)
+            .configuration();
+    for (WorkQueue view : List.of(queue(), queue().in(jooq))) {
+      assertThatThrownBy(() -> view.enqueue(request("lost"))).hasMessageContaining("DUR101");
+    }
+    queue().cancel(Ping.CONTRACT, key);
+    queue().enqueueAndCommit(request(key + "-own"));
+    newTransaction().executeWithoutResult(status -> queue().enqueue(request(key + "-new")));
+  }
+
+  private void assertWritten(String key) {
+    assertThat(state(key)).as(key).contains(WorkState.CANCELED);
+    assertThat(state(key + "-own")).as(key).contains(WorkState.READY);
+    assertThat(state(key + "-new")).as(key).contains(WorkState.READY);
+  }
+
+  private Optional<WorkState> state(String key) {
+    return queue().find(Ping.CONTRACT, key).map(Work::state);
+  }
+
+  private static WorkRequest<String, String> request(String key) {
+    return Ping.CONTRACT.request(key, "a note");
+  }
+
+  private TransactionTemplate newTransaction() {
+    TransactionTemplate template = transaction("manager");
+    template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+    return template;
+  }
+
+  private TransactionTemplate transaction(String manager) {
+    return new TransactionTemplate(context().getBean(manager, PlatformTransactionManager.class));
+  }
+
+  private WorkQueue queue() {
+    return context().getBean(WorkQueue.class).scope(scope);
+  }
+
+  private DataSource source() {
+    return context().getBean(DataSource.class);
+  }
+
+  private AnnotationConfigApplicationContext context() {
+    return CONTEXTS.computeIfAbsent(
+        setup,
+        key ->
+            SmallContext.start(
+                DATABASE,
+                Map.of(
+                    "fence.schema.mode",
+                    "deploy",
+                    "autocommit",
+                    !key.name().endsWith("MANUAL_COMMIT")),
+                Pool.class,
+                key.name().startsWith("JPA") ? Jpa.class : Jdbc.class));
+  }
+}
