@@ -7,30 +7,35 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a console with the JDK's HTTP server. It does not authenticate users: bind it to the
  * loopback interface or put it behind an authenticating proxy.
+ *
+ * <p>To prevent DNS rebinding, a request gets status 403 unless its {@code Host} header is {@code
+ * localhost}, an IP address or an allowed name. A client is disconnected if it takes more than ten
+ * seconds to send the headers, send the body or read the response.
  */
 public final class ConsoleServer implements AutoCloseable {
 
-  private static final int THREADS = 8;
+  private static final Duration IO_TIMEOUT = Duration.ofSeconds(10);
+  private static final Pattern LOCALHOST_OR_ADDRESS =
+      Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[0-9a-f:.]+]");
   private static final int MAX_FORM_BYTES = 100_000;
-  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
   private final HttpServer server;
-  private final ExecutorService threads;
+  private final RequestThreads threads;
 
-  private ConsoleServer(HttpServer server, ExecutorService threads) {
+  private ConsoleServer(HttpServer server, RequestThreads threads) {
     this.server = server;
     this.threads = threads;
   }
@@ -43,6 +48,7 @@ public final class ConsoleServer implements AutoCloseable {
    * @param basePath the mount path, such as {@code /fence}; empty for the root
    * @param users maps request headers, with lowercase names, to a user; an empty result yields
    *     status 403
+   * @param allowedHosts the host names under which users reach the console, without scheme or port
    * @return the running server
    * @throws IOException if the address cannot be bound
    */
@@ -50,16 +56,26 @@ public final class ConsoleServer implements AutoCloseable {
       FenceConsole console,
       InetSocketAddress address,
       String basePath,
-      Function<Map<String, String>, Optional<ConsoleUser>> users)
+      Function<Map<String, String>, Optional<ConsoleUser>> users,
+      String... allowedHosts)
       throws IOException {
+    List<String> hosts = List.of(allowedHosts);
     HttpServer server = HttpServer.create(address, 0);
-    ExecutorService threads = Executors.newFixedThreadPool(THREADS);
+    RequestThreads threads = new RequestThreads(IO_TIMEOUT);
     server.setExecutor(threads);
     server.createContext(
         basePath.isEmpty() ? "/" : basePath,
         exchange -> {
           try (exchange) {
-            handle(console, basePath, users, exchange);
+            if (hasAllowedHost(exchange, hosts)) {
+              handle(
+                  request -> threads.handle(() -> console.handle(request)),
+                  basePath,
+                  headers -> threads.handle(() -> users.apply(headers)),
+                  exchange);
+            } else {
+              rejectHost(exchange);
+            }
           }
         });
     server.start();
@@ -75,19 +91,25 @@ public final class ConsoleServer implements AutoCloseable {
   @Override
   public void close() {
     server.stop(0);
-    threads.shutdown();
-    try {
-      if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        threads.shutdownNow();
-      }
-    } catch (InterruptedException e) {
-      threads.shutdownNow();
-      Thread.currentThread().interrupt();
-    }
+    threads.close();
+  }
+
+  private static boolean hasAllowedHost(HttpExchange exchange, List<String> allowedHosts) {
+    String header = exchange.getRequestHeaders().getFirst("Host");
+    String host = header == null ? "" : header.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
+    return LOCALHOST_OR_ADDRESS.matcher(host).matches()
+        || allowedHosts.stream().anyMatch(host::equalsIgnoreCase);
+  }
+
+  private static void rejectHost(HttpExchange exchange) throws IOException {
+    byte[] body =
+        "This host name is not in the console's allowedHosts.".getBytes(StandardCharsets.UTF_8);
+    exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
+    send(exchange, 403, body);
   }
 
   private static void handle(
-      FenceConsole console,
+      Function<ConsoleRequest, ConsoleResponse> console,
       String basePath,
       Function<Map<String, String>, Optional<ConsoleUser>> users,
       HttpExchange exchange)
@@ -111,7 +133,7 @@ public final class ConsoleServer implements AutoCloseable {
     addParameters(parameters, uri.getRawQuery());
     addParameters(parameters, new String(form, StandardCharsets.UTF_8));
     ConsoleResponse response =
-        console.handle(
+        console.apply(
             new ConsoleRequest(
                 exchange.getRequestMethod(),
                 basePath,
@@ -121,10 +143,14 @@ public final class ConsoleServer implements AutoCloseable {
                 Map.of(),
                 user.get()));
     response.headers().forEach(exchange.getResponseHeaders()::set);
-    boolean hasBody = response.body().length > 0 && !exchange.getRequestMethod().equals("HEAD");
-    exchange.sendResponseHeaders(response.status(), hasBody ? response.body().length : -1);
+    send(exchange, response.status(), response.body());
+  }
+
+  private static void send(HttpExchange exchange, int status, byte[] body) throws IOException {
+    boolean hasBody = body.length > 0 && !exchange.getRequestMethod().equals("HEAD");
+    exchange.sendResponseHeaders(status, hasBody ? body.length : -1);
     if (hasBody) {
-      exchange.getResponseBody().write(response.body());
+      exchange.getResponseBody().write(body);
     }
   }
 

@@ -1,0 +1,93 @@
+package dev.handofffence.console;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Runs HTTP exchanges with an I/O timeout, which the JDK's server offers only as a JVM-wide system
+ * property. Interrupting a thread that is blocked on a client closes that connection.
+ */
+final class RequestThreads implements Executor, AutoCloseable {
+  private static final int MAX_EXCHANGES = 256;
+  private static final int MAX_HANDLERS = 8;
+  private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
+
+  private final ThreadPoolExecutor threads =
+      new ThreadPoolExecutor(
+          MAX_EXCHANGES, MAX_EXCHANGES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final Semaphore handlers = new Semaphore(MAX_HANDLERS, true);
+  private final Map<Thread, Long> deadlines = new HashMap<>();
+  private final long timeoutNanos;
+
+  RequestThreads(Duration timeout) {
+    timeoutNanos = timeout.toNanos();
+    threads.allowCoreThreadTimeOut(true);
+    var unused = timer.scheduleWithFixedDelay(this::interruptOverdue, 1, 1, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void execute(Runnable exchange) {
+    threads.execute(
+        () -> {
+          startTimeout();
+          try {
+            exchange.run();
+          } finally {
+            stopTimeout();
+          }
+        });
+  }
+
+  /** Runs application or database code, with bounded concurrency and without the timeout. */
+  <T> T handle(Supplier<T> handler) {
+    stopTimeout();
+    handlers.acquireUninterruptibly();
+    try {
+      return handler.get();
+    } finally {
+      handlers.release();
+      startTimeout();
+    }
+  }
+
+  private synchronized void startTimeout() {
+    deadlines.put(Thread.currentThread(), System.nanoTime() + timeoutNanos);
+  }
+
+  private synchronized void stopTimeout() {
+    deadlines.remove(Thread.currentThread());
+    Thread.interrupted(); // a timeout that came after the I/O must not affect the handler
+  }
+
+  private synchronized void interruptOverdue() {
+    deadlines.forEach(
+        (thread, deadline) -> {
+          if (System.nanoTime() - deadline >= 0) {
+            thread.interrupt();
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+    threads.shutdown();
+    try {
+      threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+}
