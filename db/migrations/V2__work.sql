@@ -165,6 +165,7 @@ COMMENT ON COLUMN durable.work.provider_key IS
     'The idempotency key sent to the provider. Derived from the store id, scope, contract name, key and fingerprint.';
 COMMENT ON COLUMN durable.work.final_state IS
     'Set when the job fails or is canceled, together with finished_at, revision, code, deadline_at and not_before.';
+COMMENT ON COLUMN durable.work.fingerprint IS 'A digest of the contract name and payload. Empty after the job is erased.';
 COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
 
@@ -328,6 +329,7 @@ CREATE TABLE durable.operator_command
 
 COMMENT ON TABLE durable.operator_command IS 'Commands of operators and reconcilers, deduplicated by command id.';
 CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at);
+CREATE INDEX operator_command_work_idx ON durable.operator_command (scope_key, work_id) WHERE work_id IS NOT NULL;
 
 COMMENT ON COLUMN durable.operator_command.affected IS 'The number of jobs that the command changed.';
 

@@ -24,6 +24,7 @@ COMMENT ON VIEW durable.all_scopes IS 'Names and states of all scopes. For opera
 
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
+       w.payload IS NULL AS purged,
        CASE
            WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'
@@ -39,8 +40,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        d.repeat_until, d.cancel_requested_at,
        d.ambiguous OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS ambiguous, d.epoch_no, w.finished_at, w.code
 FROM durable.work w
-         LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
-WHERE w.payload IS NOT NULL;
+         LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id;
 
 COMMENT ON VIEW durable.work_state IS
     'The state of each job: from dispatch if unfinished, otherwise work.final_state, otherwise succeeded.';
@@ -90,9 +90,17 @@ COMMENT ON VIEW durable.work_status IS
 COMMENT ON COLUMN durable.work_status.code IS 'Why the job is waiting, failed or was canceled.';
 
 CREATE FUNCTION durable.read_scope(scope text) RETURNS void
-    LANGUAGE sql
+    LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
-    RETURN pg_catalog.set_config('durable.scopes', '{' || durable.scope_key(scope) || '}', true);
+AS
+$$
+BEGIN
+    PERFORM set_config('durable.scopes', '{' || durable.scope_key(scope) || '}', true);
+    IF EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = durable.scope_key(scope) AND s.scope_id <> scope) THEN
+        RAISE EXCEPTION 'DUR427 The scope name collides with another scope' USING ERRCODE = 'invalid_parameter_value';
+    END IF;
+END
+$$;
 
 COMMENT ON FUNCTION durable.read_scope(text) IS 'Makes only the given scope visible for the rest of the transaction.';
 

@@ -24,7 +24,46 @@ BEGIN
 END
 $$;
 
--- Removes the payload, permits and events of jobs that finished more than ttl_seconds ago. The idempotency key is kept.
+-- Reads the catalog, so that retention and erasure also cover the tables of later migrations.
+CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
+    LANGUAGE sql STABLE
+    SET search_path = pg_catalog, pg_temp
+    RETURN ARRAY(SELECT c.relname::text
+                 FROM pg_catalog.pg_class c
+                          JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid
+                 WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r' AND a.attname = column_name
+                 ORDER BY c.relname);
+
+-- Reduces finished jobs to tombstones. The caller has locked their work rows.
+CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[]) RETURNS void
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    owned text;
+BEGIN
+    IF cardinality(jobs) = 0 THEN
+        RETURN;
+    END IF;
+    -- The key expires relative to finished_at. For a succeeded job, only the history has that time.
+    UPDATE durable.work w
+    SET payload     = NULL,
+        headers     = NULL,
+        finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at)
+                                               FROM durable.work_history h
+                                               WHERE h.scope_key = scope AND h.work_id = w.work_id))
+    WHERE w.scope_key = scope AND w.work_id = ANY (jobs);
+    UPDATE durable.operator_command c SET reason = 'purged' WHERE c.scope_key = scope AND c.work_id = ANY (jobs);
+    FOREACH owned IN ARRAY durable.tables_with('work_id')
+        LOOP
+            CONTINUE WHEN owned IN ('work', 'dispatch', 'operator_command');
+            EXECUTE format('DELETE FROM durable.%I WHERE scope_key = $1 AND work_id = ANY ($2)', owned) USING scope, jobs;
+        END LOOP;
+END
+$$;
+
+-- Purges jobs that finished more than ttl_seconds ago. The idempotency key is kept.
 --
 -- Processes the first scope whose key is at least from_scope, starting after after_work. In the result, last_work is null
 -- when that scope is done, and scope is null when no scopes remain.
@@ -83,9 +122,7 @@ BEGIN
                    AND cutoff > (SELECT pg_catalog.max(h.recorded_at)
                                        FROM durable.work_history h
                                        WHERE h.scope_key = scope AND h.work_id = w.work_id));
-    DELETE FROM durable.permit p WHERE p.scope_key = scope AND p.work_id = ANY (expired);
-    DELETE FROM durable.work_event e WHERE e.scope_key = scope AND e.work_id = ANY (expired);
-    UPDATE durable.work w SET payload = NULL WHERE w.scope_key = scope AND w.work_id = ANY (expired);
+    PERFORM durable.purge_jobs(scope, expired);
     examined := pg_catalog.cardinality(batch);
     removed := pg_catalog.cardinality(expired);
     last_work := CASE WHEN examined = max_rows THEN batch[max_rows] END;
@@ -93,7 +130,7 @@ BEGIN
 END
 $$;
 
--- Removes the keys of purged jobs that were enqueued more than ttl_seconds ago, and operator commands of the same age.
+-- Removes the keys of purged jobs that finished more than ttl_seconds ago, and operator commands of the same age.
 -- Reusing a removed key creates a new job. The cursor works as in remove_finished_work().
 CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigint, after_work uuid, max_rows integer)
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
@@ -121,7 +158,7 @@ BEGIN
     WHERE w.scope_key = scope
       AND w.work_id = ANY (batch)
       AND w.payload IS NULL
-      AND w.enqueued_at < cutoff;
+      AND w.finished_at < cutoff;
     GET DIAGNOSTICS removed = ROW_COUNT;
     DELETE
     FROM durable.operator_command c
@@ -172,6 +209,103 @@ BEGIN
                           LIMIT max_rows);
     GET DIAGNOSTICS removed = ROW_COUNT;
     RETURN removed;
+END
+$$;
+
+-- Purges one job now, and removes the digests from which its payload could be guessed. Returns no row if the job does not
+-- exist; refusal is null on success.
+CREATE FUNCTION durable.erase_work(scope_name text, job_contract text, job_key text, erased_by text, erase_reason text)
+    RETURNS TABLE (job uuid, refusal text)
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET enable_bitmapscan = off
+    SET plan_cache_mode = force_custom_plan
+AS
+$$
+DECLARE
+    scope     bigint;
+    is_erased boolean;
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
+    scope := (SELECT s.scope_key FROM durable.scope s WHERE s.scope_id = scope_name);
+    SELECT w.work_id, w.fingerprint = ''
+    INTO job, is_erased
+    FROM durable.work w
+    WHERE w.scope_key = scope AND w.idempotency_key = job_key AND w.contract_name = job_contract
+        FOR NO KEY UPDATE;
+    IF NOT FOUND THEN
+        RETURN;
+    END IF;
+    refusal := CASE
+        WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = job)
+            THEN 'the job has not finished'
+        WHEN EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = job)
+            THEN 'the completion callback is pending' END;
+    IF refusal IS NULL AND NOT is_erased THEN
+        DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.work_id = job;
+        PERFORM durable.purge_jobs(scope, ARRAY [job]);
+        UPDATE durable.work w SET fingerprint = '', provider_key = DEFAULT WHERE w.scope_key = scope AND w.work_id = job;
+        INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id, actor, reason, affected)
+        VALUES (scope, gen_random_uuid(), sha256(''), 'erase_work', job, erased_by, erase_reason, 1);
+    END IF;
+    RETURN NEXT;
+END
+$$;
+
+-- Deletes the next batch of jobs of a disabled scope, or its other rows if no job remains; last_work is then null. The keys
+-- are not needed, because the scope rejects every enqueue. Returns no row if the scope does not exist.
+CREATE FUNCTION durable.erase_scope(scope_name text, after_work uuid, erased_by text, erase_reason text)
+    RETURNS TABLE (refusal text, erased integer, last_work uuid)
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET enable_bitmapscan = off
+AS
+$$
+DECLARE
+    scope bigint;
+    batch uuid[];
+    owned text;
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
+    SELECT s.scope_key, CASE WHEN s.disabled_at IS NULL THEN 'the scope is not disabled' END
+    INTO scope, refusal
+    FROM durable.scope s
+    WHERE s.scope_id = scope_name;
+    IF NOT FOUND THEN
+        RETURN;
+    ELSIF refusal IS NULL THEN
+        PERFORM durable.lock_exclusively(scope, interval '60 seconds');
+        refusal := CASE
+            WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs' END;
+    END IF;
+    IF refusal IS NOT NULL THEN
+        RETURN NEXT;
+        RETURN;
+    END IF;
+    batch := ARRAY(SELECT w.work_id
+                   FROM durable.work w
+                   WHERE w.scope_key = scope AND w.work_id > after_work
+                   ORDER BY w.work_id
+                   LIMIT 1000);
+    erased := cardinality(batch);
+    last_work := batch[erased];
+    DELETE FROM durable.work w WHERE w.scope_key = scope AND w.work_id = ANY (batch);
+    DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.work_id = ANY (batch);
+    PERFORM durable.purge_jobs(scope, batch);
+    IF erased = 0 THEN
+        DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.kind <> 'erase_scope';
+        FOREACH owned IN ARRAY durable.tables_with('scope_key')
+            LOOP
+                CONTINUE WHEN owned IN ('scope', 'operator_command');
+                EXECUTE format('DELETE FROM durable.%I WHERE scope_key = $1', owned) USING scope;
+            END LOOP;
+    END IF;
+    INSERT INTO durable.operator_command AS c (scope_key, command_id, fingerprint, kind, actor, reason, affected)
+    VALUES (scope, 'erase_scope', sha256(''), 'erase_scope', erased_by, erase_reason, erased)
+    ON CONFLICT (scope_key, command_id) DO UPDATE SET affected = c.affected + erased;
+    RETURN NEXT;
 END
 $$;
 

@@ -104,7 +104,9 @@ FROM (VALUES
           ('viewer', 'work_history', 'SELECT', NULL),
           ('viewer', 'work_state', 'SELECT', NULL),
           ('viewer', 'worker', 'SELECT', NULL),
-          -- Executes the purge functions. Cannot read application data.
+          -- Executes the purge and erasure functions. Cannot read application data.
+          ('retention', 'erase_scope', 'EXECUTE', NULL),
+          ('retention', 'erase_work', 'EXECUTE', NULL),
           ('retention', 'remove_expired_keys', 'EXECUTE', NULL),
           ('retention', 'remove_finished_work', 'EXECUTE', NULL),
           ('retention', 'remove_workers', 'EXECUTE', NULL),

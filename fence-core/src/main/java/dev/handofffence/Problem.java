@@ -257,7 +257,25 @@ public enum Problem {
           + "completion callback has been running for over a minute. Completion events stop being "
           + "processed when three callbacks are stuck, or fewer with a small connection pool.",
       "Set a timeout on every blocking call, and keep the provider timeout below the lease "
-          + "duration. Restart the process to free the slots.");
+          + "duration. Restart the process to free the slots."),
+  /** The data to erase is still needed. */
+  ERASURE_REFUSED(
+      "DUR425",
+      "The data cannot be erased yet.",
+      "A job is unfinished or has a pending completion callback or an unacknowledged conflict, or the scope to erase is not disabled.",
+      "Cancel or resolve the jobs, acknowledge their conflicts and let their callbacks finish. Disable a scope before you erase it."),
+  /** Only the job's key and final state remain. */
+  WORK_PURGED(
+      "DUR426",
+      "The job's payload was removed.",
+      "Retention or erasure has purged the finished job.",
+      "Check Work.isPurged() before you read the payload."),
+  /** Two scope names have the same key. */
+  SCOPE_COLLISION(
+      "DUR427",
+      "The scope name collides with another scope.",
+      "The name has the same 64-bit hash as an existing scope. It was probably chosen deliberately.",
+      "Use a different scope name.");
 
   private static final String PAGE = "docs/diagnostics.md";
 

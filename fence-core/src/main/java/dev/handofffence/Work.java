@@ -32,8 +32,20 @@ public interface Work<P, R> {
   /** {@return the key passed to {@link WorkContract#request}} */
   String key();
 
-  /** {@return the payload, converted to the contract's current version} */
+  /**
+   * {@return the payload, converted to the contract's current version}
+   *
+   * @throws FenceException DUR426 if the job {@linkplain #isPurged was purged}
+   */
   P payload();
+
+  /**
+   * {@return whether retention or erasure has removed the payload, headers, result and attempts of
+   * this finished job}
+   */
+  default boolean isPurged() {
+    return false;
+  }
 
   /** {@return the job's state when this snapshot was read} */
   WorkState state();

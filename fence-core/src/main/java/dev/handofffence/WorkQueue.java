@@ -141,7 +141,8 @@ public interface WorkQueue {
    * @param <R> the result type
    * @param contract the job's contract
    * @param key the job's key
-   * @return the job, or empty if it does not exist or retention has removed its payload
+   * @return the job, which may be {@linkplain Work#isPurged purged}, or empty if it does not exist
+   *     or its key has expired
    * @throws FenceException DUR109 if the contract cannot decode the job
    */
   <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key);

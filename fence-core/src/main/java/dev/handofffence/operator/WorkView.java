@@ -24,6 +24,12 @@ public interface WorkView {
   /** {@return the idempotency key} */
   String key();
 
+  /**
+   * {@return whether retention or erasure has removed the job's content and history; such a job is
+   * found only by key or ID, and commands skip it}
+   */
+  boolean isPurged();
+
   /** {@return the contract name} */
   String contractName();
 

@@ -15,8 +15,8 @@ import java.util.Set;
  *
  * @param work how long a finished job is kept after its last history entry, and a worker after its
  *     last heartbeat; at least one hour
- * @param keys how long an idempotency key is kept after enqueueing; at least seven days, and longer
- *     than {@code work}
+ * @param keys how long an idempotency key is kept after its job finishes; at least seven days, and
+ *     longer than {@code work}
  * @param states the final states of the jobs to remove
  */
 public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> states) {
@@ -60,8 +60,8 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
    *
    * @param work how long a finished job is kept after its last history entry, and a worker after
    *     its last heartbeat; at least one hour
-   * @param keys how long an idempotency key is kept after enqueueing; at least seven days, and
-   *     longer than {@code work}
+   * @param keys how long an idempotency key is kept after its job finishes; at least seven days,
+   *     and longer than {@code work}
    * @throws FenceException DUR100 if a duration is too short
    */
   public static RetentionPolicy of(Duration work, Duration keys) {

@@ -29,7 +29,7 @@ public interface WorkStore {
    * Returns the store in a database, without connecting to it.
    *
    * @param dataSource connects as the schema owner; the retention role is sufficient for {@link
-   *     #purge}
+   *     #purge}, {@link #eraseWork} and {@link #eraseScope}
    * @return the store
    */
   static WorkStore of(DataSource dataSource) {
@@ -116,6 +116,39 @@ public interface WorkStore {
    * @throws FenceException DUR100 if {@code maxTime} is negative
    */
   RetentionResult purge(RetentionPolicy policy, Duration maxTime);
+
+  /**
+   * Permanently erases a finished job: its payload, headers, result, history, operator commands,
+   * payload fingerprint and provider key. Repeating the call has no effect.
+   *
+   * <p>The key, final state and outcome code remain until the key expires. Until then, enqueueing
+   * the key with any payload returns a duplicate.
+   *
+   * @param scope the job's scope
+   * @param contract the name of the job's contract
+   * @param key the job's key
+   * @param actor who erases the job, 1 to 200 characters
+   * @param reason the reason, 1 to 2,000 characters; it is kept as long as operator commands are
+   * @return false if there is no such job
+   * @throws FenceException DUR425 if the job is unfinished, or has a pending completion callback or
+   *     an unacknowledged conflict; DUR100 if an argument is invalid
+   */
+  boolean eraseWork(String scope, String contract, String key, String actor, String reason);
+
+  /**
+   * Permanently erases all data of a disabled scope, including keys and pending completion events.
+   * Only the scope's name and the records of disabling and erasing it remain.
+   *
+   * <p>Commits after each batch of up to 1,000 jobs. If the call fails, repeat it.
+   *
+   * @param scope the scope to erase
+   * @param actor who erases the scope, 1 to 200 characters
+   * @param reason the reason, 1 to 2,000 characters; it is kept as long as operator commands are
+   * @return the number of jobs that this call erased
+   * @throws FenceException DUR113 if the scope does not exist; DUR425 if it is not disabled, or has
+   *     unfinished jobs or unacknowledged conflicts; DUR100 if an argument is invalid
+   */
+  long eraseScope(String scope, String actor, String reason);
 
   /**
    * Checks the schema version, tables, triggers and row-level security. If the store uses

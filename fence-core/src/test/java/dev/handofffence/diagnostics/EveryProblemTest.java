@@ -38,6 +38,9 @@ class EveryProblemTest {
       case REVISION_CONFLICT -> fixture.cancellationOfAnEarlierRevision();
       case SCOPE_NOT_FOUND -> fixture.disablingOfAnUnknownScope();
       case UNSUPPORTED_DATABASE -> fixture.anotherDatabaseProduct();
+      case ERASURE_REFUSED -> fixture.erasureOfAnActiveScope();
+      case WORK_PURGED -> fixture.payloadOfAnErasedJob();
+      case SCOPE_COLLISION -> fixture.enqueueInACollidingScope();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();

@@ -24,6 +24,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SuspendReason;
@@ -151,6 +152,27 @@ final class ProblemFixture implements AutoCloseable {
     UUID work = enqueue();
     assertDone(operator().cancel(about(SCOPE, work), TICKET));
     return refused(operator().cancel(about(SCOPE, work), TICKET));
+  }
+
+  Problem erasureOfAnActiveScope() {
+    enqueue();
+    return thrownBy(() -> WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "request"));
+  }
+
+  Problem payloadOfAnErasedJob() {
+    var charge = Store.definition(ProviderSafety.IDEMPOTENT);
+    var scoped = WorkQueue.of(database.runtime()).scope(SCOPE);
+    scoped.enqueueAndCommit(charge.request("order-1", "a note"));
+    scoped.cancel(charge, "order-1");
+    WorkStore.of(database.retention())
+        .eraseWork(SCOPE, charge.name(), "order-1", "olga", "request");
+    return thrownBy(() -> scoped.find(charge, "order-1").orElseThrow().payload());
+  }
+
+  Problem enqueueInACollidingScope() {
+    enqueue();
+    ScopedRows.simulateCollision(database);
+    return thrownBy(this::enqueue);
   }
 
   Problem disablingOfAnUnknownScope() {

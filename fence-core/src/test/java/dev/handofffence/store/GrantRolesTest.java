@@ -252,7 +252,7 @@ class GrantRolesTest {
     try {
       assertThatThrownBy(() -> store.roles(withRuntime(DurableDatabase.RUNTIME)).deploy())
           .isInstanceOf(DataAccessException.class)
-          .hasMessageContaining("nothing was changed")
+          .hasMessageContaining("no privileges were changed")
           .hasMessageNotContaining("secret")
           .hasStackTraceContaining("secret of the application");
     } finally {
@@ -266,10 +266,10 @@ class GrantRolesTest {
     assertThatThrownBy(() -> store.roles(roles).deploy())
         .isInstanceOf(DataAccessException.class)
         .hasMessageContaining(state)
-        .hasMessageContaining("nothing was changed")
+        .hasMessageContaining("no privileges were changed")
         .hasMessageContaining(named);
 
-    assertThat(privileges()).as("nothing was changed").isEqualTo(before);
+    assertThat(privileges()).as("no privileges were changed").isEqualTo(before);
   }
 
   private void run(String sql) throws SQLException {

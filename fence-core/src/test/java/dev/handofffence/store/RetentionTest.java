@@ -10,6 +10,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Attempt;
@@ -62,7 +63,7 @@ class RetentionTest {
     assertThat(result.removedWork()).isEqualTo(1);
     assertThat(result.removedKeys()).isZero();
     assertThat(rowsOf(old)).isEqualTo("key 1, others 0");
-    assertThat(fixture.find(scope, recent)).isPresent();
+    assertThat(fixture.find(scope, recent).orElseThrow().work().isPurged()).isFalse();
   }
 
   @ParameterizedTest
@@ -103,7 +104,7 @@ class RetentionTest {
   }
 
   @Test
-  void purgedJob_isInvisibleToOperators() {
+  void purgedJob_isNotRetriedOrListedWithItsScope() {
     UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     run();
@@ -126,7 +127,7 @@ class RetentionTest {
     assertThat(again.workId()).isEqualTo(first);
     assertThat(again.isDuplicate()).isTrue();
     assertThat(again.state()).isEqualTo(WorkState.SUCCEEDED);
-    assertThat(fixture.find(scope, first)).isEmpty();
+    assertThat(fixture.find(scope, first).orElseThrow().work().isPurged()).isTrue();
     assertThatThrownBy(() -> queue.enqueueAndCommit(DEFINITION.request("k-1", "another note")))
         .hasMessageContaining(Problem.IDEMPOTENCY_CONFLICT.code());
 
@@ -135,6 +136,44 @@ class RetentionTest {
     var afterwards = queue.enqueueAndCommit(request);
     assertThat(afterwards.isDuplicate()).isFalse();
     assertThat(afterwards.workId()).isNotEqualTo(first);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCEEDED", "CANCELED"})
+  void keyTtl_startsWhenTheJobFinishes(At at) {
+    WorkQueue queue = fixture.store.queue().scope(scope);
+    var request = DEFINITION.request("k-1", "a note");
+    RetentionPolicy shortest = RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7));
+    queue.enqueueAndCommit(request);
+    clock.advance(Duration.ofHours(20));
+    if (at == At.CANCELED) {
+      queue.cancel(DEFINITION, "k-1");
+    }
+    fixture
+        .store
+        .worker(DEFINITION, work -> WorkExit.succeeded("x"))
+        .runOnce(1, Duration.ofMinutes(5));
+    clock.advance(Duration.ofDays(7).minusHours(1));
+
+    assertThat(retention.purge(shortest, Duration.ofHours(1)).removedWork()).isEqualTo(1);
+    assertThat(queue.enqueueAndCommit(request).isDuplicate()).isTrue();
+
+    clock.advance(Duration.ofDays(2));
+    assertThat(retention.purge(shortest, Duration.ofHours(1)).removedKeys()).isEqualTo(1);
+  }
+
+  @Test
+  void purge_removesHeadersAndOperatorReasons() {
+    UUID work =
+        fixture.store.enqueue(
+            scope, DEFINITION, request -> request.header("user", "anna@example.com"));
+    assertDone(
+        fixture.operator().cancel(about(scope, work), AuditInfo.reason("anna@example.com asked")));
+    clock.advance(Duration.ofDays(31));
+
+    run();
+
+    assertThat(fixture.store.everythingOf(work)).doesNotContain("anna@example.com");
   }
 
   @Test
@@ -230,8 +269,8 @@ class RetentionTest {
         retention.purge(POLICY.onlyStates(EnumSet.of(WorkState.SUCCEEDED)), Duration.ofHours(1));
 
     assertThat(result.removedWork()).isEqualTo(1);
-    assertThat(fixture.find(scope, succeeded)).isEmpty();
-    assertThat(fixture.find(scope, failed)).isPresent();
+    assertThat(fixture.find(scope, succeeded).orElseThrow().work().isPurged()).isTrue();
+    assertThat(fixture.find(scope, failed).orElseThrow().work().isPurged()).isFalse();
   }
 
   @Test
@@ -272,7 +311,7 @@ class RetentionTest {
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
 
       assertThat(run().removedWork()).isEqualTo(1);
-      assertThat(fixture.find(scope, free)).isEmpty();
+      assertThat(fixture.find(scope, free).orElseThrow().work().isPurged()).isTrue();
     }
     assertThat(run().removedWork()).isEqualTo(1);
   }

@@ -63,6 +63,16 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
+  public boolean eraseWork(String scope, String contract, String key, String actor, String reason) {
+    return new Erasure(dataSource, scope, actor, reason).ofWork(contract, key);
+  }
+
+  @Override
+  public long eraseScope(String scope, String actor, String reason) {
+    return new Erasure(dataSource, scope, actor, reason).ofScope();
+  }
+
+  @Override
   public List<Finding> check() {
     List<Finding> schema = SchemaInspection.of(dataSource).findings();
     return schema.isEmpty()

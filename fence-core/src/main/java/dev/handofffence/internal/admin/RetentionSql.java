@@ -6,6 +6,9 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.Tables;
+import dev.handofffence.generated.tables.EraseScope;
+import dev.handofffence.generated.tables.EraseWork;
 import dev.handofffence.generated.tables.RemoveExpiredKeys;
 import dev.handofffence.generated.tables.RemoveFinishedWork;
 import dev.handofffence.internal.sql.Statement;
@@ -14,7 +17,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Calls to the purge functions. Each call is one short transaction. */
+/** Calls to the purge and erasure functions. Each call is one short transaction. */
 final class RetentionSql {
 
   static final Param<Long> TTL_SECONDS = param("ttl_seconds", SQLDataType.BIGINT);
@@ -41,6 +44,23 @@ final class RetentionSql {
               .from(KEYS));
 
   static final Statement REMOVE_WORKERS = Statement.ofRows(select(REMOVED_WORKERS));
+
+  static final Param<String> SCOPE = param("scope", SQLDataType.CLOB);
+  static final Param<String> CONTRACT = param("contract", SQLDataType.CLOB);
+  static final Param<String> KEY = param("key", SQLDataType.CLOB);
+  static final Param<String> ACTOR = param("actor", SQLDataType.CLOB);
+  static final Param<String> REASON = param("reason", SQLDataType.CLOB);
+
+  static final EraseWork ERASED_WORK = Tables.ERASE_WORK(SCOPE, CONTRACT, KEY, ACTOR, REASON);
+  static final EraseScope ERASED_SCOPE = Tables.ERASE_SCOPE(SCOPE, AFTER_WORK, ACTOR, REASON);
+
+  static final Statement ERASE_WORK =
+      Statement.ofRows(select(ERASED_WORK.REFUSAL).from(ERASED_WORK));
+
+  static final Statement ERASE_SCOPE =
+      Statement.ofRows(
+          select(ERASED_SCOPE.REFUSAL, ERASED_SCOPE.ERASED, ERASED_SCOPE.LAST_WORK)
+              .from(ERASED_SCOPE));
 
   private RetentionSql() {}
 }

@@ -26,7 +26,7 @@ import org.jooq.impl.SQLDataType;
 
 /** Runs {@code db/roles/grant-roles.sql}, passing the role names as transaction-local settings. */
 final class RoleGrantsSql {
-  private static final String OPERATION = "Granting the roles (nothing was changed)";
+  private static final String OPERATION = "Granting the roles (no privileges were changed)";
   private static final String RESOURCE = "/durable/roles/grant-roles.sql";
   private static final Param<String> DISPATCHER = param("dispatcher", SQLDataType.VARCHAR);
   private static final Param<String> RUNTIME = param("runtime", SQLDataType.VARCHAR);

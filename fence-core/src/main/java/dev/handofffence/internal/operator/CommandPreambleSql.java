@@ -20,6 +20,9 @@ final class CommandPreambleSql {
   /** The scope key, which is also the key of the scope's advisory lock. */
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
 
+  /** Compared with the stored name, because scope keys can collide. */
+  static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.VARCHAR);
+
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
 
   /** Represents "no job", because bind values cannot be null. Sorts before every job ID. */
@@ -35,6 +38,6 @@ final class CommandPreambleSql {
   private CommandPreambleSql() {}
 
   static Binds scope(String scope) {
-    return new Binds().set(SCOPE_KEY, ScopeKey.of(scope));
+    return new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(SCOPE_ID, scope);
   }
 }

@@ -102,7 +102,8 @@ final class CommandSql {
       Statement.ofRows(
           select(SCOPE.DISABLED_AT)
               .from(SCOPE)
-              .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY)));
+              .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+              .and(SCOPE.SCOPE_ID.eq(CommandPreambleSql.SCOPE_ID)));
 
   static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
@@ -126,6 +127,7 @@ final class SearchSql {
   static Binds binds(WorkFilter filter, Long[] scopeKeys) {
     return new Binds()
         .set(SCOPE_KEYS, scopeKeys)
+        .set(CommandPreambleSql.SCOPE_ID, filter.scope().orElse(ANY))
         .set(KEY, filter.key().orElse(ANY))
         .set(CommandPreambleSql.WORK_ID, filter.workId().orElse(CommandPreambleSql.NO_WORK))
         .set(STATE, filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
@@ -161,6 +163,7 @@ final class SearchSql {
   private static Condition matches(Table<?> job) {
 
     return isAnyOr(STATE, column(job, WORK_STATE.STATE))
+        .and(isAnyOr(CommandPreambleSql.SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
         .and(isAnyOr(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
             CODE.eq(inline(ANY))

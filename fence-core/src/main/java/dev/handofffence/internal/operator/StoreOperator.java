@@ -118,13 +118,12 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public Optional<WorkContent> content(WorkView work) {
-    long scope = ScopeKey.of(work.scope());
     return AutocommitConnection.<Optional<WorkContent>>withAnyIsolation(
         dataSource,
         "Reading the content of a job",
         connection ->
-            LookupSql.find(connection, scope, work.key(), work.contractName())
-                .map(StoredContent::new));
+            LookupSql.find(connection, work.scope(), work.key(), work.contractName())
+                .flatMap(StoredContent::of));
   }
 
   @Override

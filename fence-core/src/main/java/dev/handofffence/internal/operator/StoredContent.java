@@ -13,6 +13,11 @@ import java.util.Optional;
 /** The stored payload, result and headers of a job. */
 record StoredContent(Row row) implements WorkContent {
 
+  /** Returns empty for a purged job. */
+  static Optional<WorkContent> of(Row row) {
+    return row.get(WORK.PAYLOAD) == null ? Optional.empty() : Optional.of(new StoredContent(row));
+  }
+
   @Override
   public String payloadFormat() {
     return row.get(CONTRACT.PAYLOAD_FORMAT);

@@ -14,6 +14,7 @@ record WorkSnapshot(
     UUID providerKey,
     String scope,
     String key,
+    boolean isPurged,
     String contractName,
     int contractVersion,
     ProviderSafety providerSafety,

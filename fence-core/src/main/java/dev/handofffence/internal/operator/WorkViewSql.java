@@ -59,6 +59,7 @@ final class WorkViewSql {
           WORK_STATE.PROVIDER_KEY,
           SCOPE.SCOPE_ID,
           WORK_STATE.IDEMPOTENCY_KEY,
+          WORK_STATE.PURGED,
           CONTRACT.NAME,
           CONTRACT.VERSION,
           CONTRACT.PROVIDER_SAFETY,
@@ -81,9 +82,15 @@ final class WorkViewSql {
 
   private WorkViewSql() {}
 
-  /** Selects jobs of the bound scope, with optional extra columns. */
+  /** Selects jobs of the bound scope that are not purged, with optional extra columns. */
   static SelectConditionStep<Record> ofScope(Condition condition, Field<?>... more) {
-    return ofAnyScope(WORK_STATE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY).and(condition), more);
+    return ofAnyScope(
+        WORK_STATE
+            .SCOPE_KEY
+            .eq(CommandPreambleSql.SCOPE_KEY)
+            .andNot(WORK_STATE.PURGED)
+            .and(condition),
+        more);
   }
 
   /** Selects jobs of all visible scopes, with optional extra columns. */
@@ -106,6 +113,7 @@ final class WorkViewSql {
         row.get(WORK_STATE.PROVIDER_KEY),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK_STATE.IDEMPOTENCY_KEY),
+        row.get(WORK_STATE.PURGED),
         row.get(CONTRACT.NAME),
         Integer.parseInt(row.get(CONTRACT.VERSION)),
         ProviderSafety.valueOf(row.get(CONTRACT.PROVIDER_SAFETY).name().toUpperCase(Locale.ROOT)),

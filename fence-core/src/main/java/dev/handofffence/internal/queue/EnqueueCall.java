@@ -97,6 +97,8 @@ final class EnqueueCall {
     UUID existingId = request.get(EnqueueSql.EXISTING_ID);
     if (id.equals(existingId)) {
       succeed(id);
+    } else if (isTrue(request.get(EnqueueSql.SCOPE_COLLIDES))) {
+      reject(id, Problem.SCOPE_COLLISION);
     } else if (isTrue(request.get(EnqueueSql.IS_DISABLED))) {
       reject(id, Problem.SCOPE_DISABLED);
     } else if (isTrue(request.get(EnqueueSql.IS_DUPLICATE))) {

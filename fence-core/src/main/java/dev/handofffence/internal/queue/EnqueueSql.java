@@ -87,11 +87,21 @@ final class EnqueueSql {
                   .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field())))
           .as("is_disabled");
 
+  static final Field<Boolean> SCOPE_COLLIDES =
+      field(
+              select(field(SCOPE.SCOPE_ID.ne(RequestTable.SCOPE_ID.field())))
+                  .from(SCOPE)
+                  .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field())))
+          .as("scope_collides");
+
   /** The ID of the job with the same scope, contract name and key. */
   static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
 
+  /** An erased job has an empty fingerprint, which matches every payload. */
   static final Field<Boolean> IS_DUPLICATE =
-      field(column(EXISTING, WORK.FINGERPRINT).eq(RequestTable.FINGERPRINT.field()))
+      field(
+              column(EXISTING, WORK.FINGERPRINT)
+                  .in(RequestTable.FINGERPRINT.field(), inline(new byte[0])))
           .as("is_duplicate");
 
   /**
@@ -249,8 +259,8 @@ final class EnqueueSql {
                     .crossJoin(RequestTable.JOBS.table())
                     .where(
                         inArray(
-                            RequestTable.SCOPE_KEY.field(),
-                            select(SCOPE.SCOPE_KEY)
+                            RequestTable.SCOPE_ID.field(), // the name, because keys can collide
+                            select(SCOPE.SCOPE_ID)
                                 .from(SCOPE)
                                 .where(SCOPE.SCOPE_KEY.eq(any(SCOPES)))
                                 .and(SCOPE.DISABLED_AT.isNull())))
@@ -406,6 +416,7 @@ final class EnqueueSql {
         select(
                 RequestTable.WORK_ID.field(),
                 IS_DISABLED,
+                SCOPE_COLLIDES,
                 EXISTING_ID,
                 IS_DUPLICATE,
                 STATE,

@@ -98,6 +98,7 @@ final class RequestTable {
           List.of(
               WORK_ID,
               SCOPE_KEY,
+              SCOPE_ID,
               CONTRACT_KEY,
               FINGERPRINT,
               PROVIDER_KEY,
@@ -114,7 +115,8 @@ final class RequestTable {
   /** The columns needed to diagnose a request without resending its payload. */
   static final ArrayTable<NewWork> IDENTITIES =
       new ArrayTable<>(
-          List.of(WORK_ID, SCOPE_KEY, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE));
+          List.of(
+              WORK_ID, SCOPE_KEY, SCOPE_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE));
 
   static final ArrayTable<NewWork> SCOPES = new ArrayTable<>(List.of(SCOPE_KEY, SCOPE_ID));
 

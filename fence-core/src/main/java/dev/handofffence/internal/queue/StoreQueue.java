@@ -10,7 +10,6 @@ import dev.handofffence.internal.operator.Cancellation;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -136,7 +135,7 @@ public final class StoreQueue implements WorkQueue {
 
   private Optional<Row> row(Connection connection, WorkContract<?, ?> contract, String key)
       throws SQLException {
-    return LookupSql.find(connection, ScopeKey.of(scope), key, contract.name());
+    return LookupSql.find(connection, scope, key, contract.name());
   }
 
   @Override

@@ -139,10 +139,16 @@ public final class LookupSql {
   }
 
   /** Finds a job by key and restores the transaction's settings. */
-  public static Optional<Row> find(
-      Connection connection, long scopeKey, String key, String contract) throws SQLException {
-    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(KEY, key).set(CONTRACT_NAME, contract);
-    return new RoundTrip().add(BY_KEY, binds).send(connection, null).of(FIND).optional();
+  public static Optional<Row> find(Connection connection, String scope, String key, String contract)
+      throws SQLException {
+    Binds binds =
+        new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(KEY, key).set(CONTRACT_NAME, contract);
+    return new RoundTrip()
+        .add(BY_KEY, binds)
+        .send(connection, null)
+        .of(FIND)
+        .optional()
+        .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // scope keys can collide
   }
 
   private static <T> SelectConditionStep<Record1<T>> ofPermits(Field<T> column) {

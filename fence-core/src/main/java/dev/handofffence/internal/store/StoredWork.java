@@ -1,11 +1,14 @@
 package dev.handofffence.internal.store;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.Work;
 import dev.handofffence.WorkState;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A snapshot of a job, with its decoded payload and result. */
 public record StoredWork<P, R>(
@@ -13,7 +16,7 @@ public record StoredWork<P, R>(
     UUID providerKey,
     String scope,
     String key,
-    P payload,
+    @Nullable P payload,
     WorkState state,
     Optional<R> result,
     Optional<String> code,
@@ -21,6 +24,19 @@ public record StoredWork<P, R>(
     Optional<Instant> dueAt,
     Map<String, String> headers)
     implements Work<P, R> {
+
+  @Override
+  public P payload() {
+    if (payload == null) {
+      throw new FenceException(Problem.WORK_PURGED);
+    }
+    return payload;
+  }
+
+  @Override
+  public boolean isPurged() {
+    return payload == null;
+  }
 
   /** Omits application data, which may identify a customer. */
   @Override

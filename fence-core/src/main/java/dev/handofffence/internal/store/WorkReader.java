@@ -34,11 +34,13 @@ public final class WorkReader {
         row.get(WORK.PROVIDER_KEY),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK.IDEMPOTENCY_KEY),
-        payload(
-            contract,
-            row.get(CONTRACT.VERSION),
-            row.get(CONTRACT.PAYLOAD_FORMAT),
-            row.get(WORK.PAYLOAD)),
+        row.get(WORK.PAYLOAD) == null
+            ? null
+            : payload(
+                contract,
+                row.get(CONTRACT.VERSION),
+                row.get(CONTRACT.PAYLOAD_FORMAT),
+                row.get(WORK.PAYLOAD)),
         state,
         result(contract, row.get(CONTRACT.RESULT_FORMAT), row.get(LookupSql.RESULT)),
         Optional.ofNullable(row.get(LookupSql.CODE)).filter(code -> state != WorkState.SUCCEEDED),

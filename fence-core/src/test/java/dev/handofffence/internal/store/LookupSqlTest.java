@@ -64,8 +64,7 @@ class LookupSqlTest {
   /** Returns the number of table and index pages read. */
   private long find(Connection connection, UUID work) throws SQLException {
     long before = pages(connection);
-    assertThat(LookupSql.find(connection, ScopeKey.of(TENANT), work.toString(), SEND.name()))
-        .isPresent();
+    assertThat(LookupSql.find(connection, TENANT, work.toString(), SEND.name())).isPresent();
     return pages(connection) - before;
   }
 

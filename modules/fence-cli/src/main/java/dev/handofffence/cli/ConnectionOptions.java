@@ -1,7 +1,10 @@
 package dev.handofffence.cli;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
@@ -51,8 +54,9 @@ final class ConnectionOptions {
   @Option(
       names = "--url",
       paramLabel = "URL",
+      converter = JdbcUrl.Converter.class,
       description = "A JDBC URL to use instead of the host, port and database name.")
-  private @Nullable String url;
+  private @Nullable JdbcUrl url;
 
   ConnectionOptions(Map<String, String> environment) {
     this.environment = environment;
@@ -67,11 +71,26 @@ final class ConnectionOptions {
     return source(Optional.of(role));
   }
 
-  /** Returns the JDBC URL without credentials or other parameters. */
-  String jdbcUrl() {
-    return url != null
-        ? url.replaceFirst("\\?.*", "")
-        : "jdbc:postgresql://" + host() + ":" + port() + "/" + database();
+  /** Returns the URL. Environment variables supply the parameters that --url does not set. */
+  JdbcUrl jdbcUrl() {
+    JdbcUrl result =
+        url != null
+            ? url
+            : new JdbcUrl(
+                "jdbc:postgresql://"
+                    + host()
+                    + ":"
+                    + port()
+                    + "/"
+                    + URLEncoder.encode(database(), StandardCharsets.UTF_8),
+                Map.of());
+    for (var variable : new TreeMap<>(VARIABLES).entrySet()) {
+      String value = or(null, variable.getKey(), "");
+      if (!value.isEmpty()) {
+        result = result.withDefault(variable.getValue().getName(), value);
+      }
+    }
+    return result.withDefault("user", user());
   }
 
   String user() {
@@ -80,25 +99,12 @@ final class ConnectionOptions {
 
   private PGSimpleDataSource source(Optional<String> role) {
     PGSimpleDataSource source = new PGSimpleDataSource();
-    if (url != null) {
-      source.setURL(url);
-    } else {
-      source.setServerNames(new String[] {host()});
-      source.setPortNumbers(new int[] {port()});
-      source.setDatabaseName(database());
-      source.setUser(user());
-      for (var variable : VARIABLES.entrySet()) {
-        String value = environment.get(variable.getKey());
-        if (value != null && !value.isEmpty()) {
-          source.setProperty(variable.getValue(), value);
-        }
-      }
-    }
+    source.setURL(jdbcUrl().withCredentials());
     if (user != null) {
       source.setUser(user);
     }
     String password = environment.get("PGPASSWORD");
-    if (password != null && source.getPassword() == null) {
+    if (password != null && !jdbcUrl().parameters().containsKey("password")) {
       source.setPassword(password); // otherwise the driver reads ~/.pgpass
     }
     source.setApplicationName("fence");

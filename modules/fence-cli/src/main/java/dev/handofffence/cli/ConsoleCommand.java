@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -76,11 +75,6 @@ final class ConsoleCommand extends StoreCommand {
         FenceConsole.of(connections),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
         path,
-        headers -> isLocalHost(headers) ? Optional.of(user) : Optional.empty());
-  }
-
-  /** Checks the Host header to prevent DNS rebinding. */
-  static boolean isLocalHost(Map<String, String> headers) {
-    return headers.getOrDefault("host", "").matches("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?");
+        headers -> Optional.of(user));
   }
 }

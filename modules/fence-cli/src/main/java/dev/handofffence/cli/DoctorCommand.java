@@ -36,8 +36,8 @@ final class DoctorCommand extends StoreCommand {
     } else {
       findings.forEach(
           finding -> {
-            out().println("- " + finding.message());
-            out().println("  " + finding.fix());
+            out().println("- " + Rows.escape(finding.message()));
+            out().println("  " + Rows.escape(finding.fix()));
           });
     }
     return findings.isEmpty() ? Exit.OK : Exit.PROBLEMS_FOUND;

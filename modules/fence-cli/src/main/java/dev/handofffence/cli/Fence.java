@@ -6,13 +6,17 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.Map;
 import java.util.Set;
+import java.util.logging.LogManager;
 import org.jooq.exception.DataAccessException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IFactory;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point of the {@code fence} CLI. */
 @Command(
@@ -31,6 +35,7 @@ import picocli.CommandLine.ScopeType;
       ScopeCommands.class,
       WorkerCommands.class,
       RetentionCommand.class,
+      EraseCommands.class,
       ConsoleCommand.class,
       CompletionCommand.class
     },
@@ -79,6 +84,7 @@ public final class Fence {
    * @param arguments the command and its options
    */
   public static void main(String[] arguments) {
+    LogManager.getLogManager().reset(); // the driver logs a malformed URL with its password
     System.setProperty("org.jooq.no-logo", "true");
     System.setProperty("org.jooq.no-tips", "true");
     PrintWriter out = new PrintWriter(System.out, true, Charset.defaultCharset());
@@ -92,6 +98,7 @@ public final class Fence {
     return commandLine(environment)
         .setOut(out)
         .setErr(err)
+        .setParameterExceptionHandler((e, given) -> explainUsage(e, err))
         .setExecutionExceptionHandler((e, command, parsed) -> explain(e, err))
         .execute(arguments.length == 0 ? new String[] {"--help"} : arguments);
   }
@@ -109,17 +116,29 @@ public final class Fence {
     return new CommandLine(new Fence(), factory).setCaseInsensitiveEnumValuesAllowed(true);
   }
 
+  private static int explainUsage(ParameterException failure, PrintWriter err) {
+    printError(err, failure.getMessage());
+    if (!UnmatchedArgumentException.printSuggestions(failure, err)) {
+      failure.getCommandLine().usage(err);
+    }
+    return Exit.USAGE;
+  }
+
   private static int explain(Exception failure, PrintWriter err) {
     if (failure instanceof FenceException known) {
-      err.println(known.getMessage());
+      printError(err, known.getMessage());
       return UNUSABLE.contains(known.problem()) ? Exit.STORE_UNUSABLE : Exit.FAILED;
     } else if (failure instanceof DataAccessException && failure.getCause() != null) {
-      err.println(failure.getMessage());
-      err.println(failure.getCause().getMessage());
+      printError(err, failure.getMessage());
+      printError(err, failure.getCause().getMessage());
     } else {
-      err.println(failure.getMessage() == null ? failure.toString() : failure.getMessage());
+      printError(err, failure.getMessage() == null ? failure.toString() : failure.getMessage());
     }
     return Exit.FAILED;
+  }
+
+  private static void printError(PrintWriter err, @Nullable String message) {
+    JdbcUrl.redact(String.valueOf(message)).lines().map(Rows::escape).forEach(err::println);
   }
 
   static final class Version implements IVersionProvider {

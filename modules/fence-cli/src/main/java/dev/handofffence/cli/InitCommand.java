@@ -4,8 +4,11 @@ import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,16 +42,22 @@ final class InitCommand extends StoreCommand {
   private String prefix;
 
   private final Map<String, String> properties = new LinkedHashMap<>();
+  private final List<String> newRoles = new ArrayList<>();
 
   @Override
   public Integer call() throws SQLException {
-    properties.put("spring.datasource.url", database.jdbcUrl());
+    properties.put("spring.datasource.url", database.jdbcUrl().toString());
     try (Connection connection = database.dataSource().getConnection()) {
       RolesSql roles = new RolesSql(connection);
       if (singleRole) {
         deployWithSingleRole(roles);
       } else {
-        deployWithRestrictedRoles(roles);
+        try {
+          deployWithRestrictedRoles(roles);
+        } catch (SQLException | RuntimeException failure) {
+          dropNewRoles(roles);
+          throw failure;
+        }
       }
     }
     if (asJson) {
@@ -87,6 +96,19 @@ final class InitCommand extends StoreCommand {
     WorkStore.of(database.actingAs(owner)).roles(databaseRoles).deploy();
   }
 
+  /** Their passwords were never printed, and a second run would keep them. */
+  private void dropNewRoles(RolesSql roles) {
+    for (String role : newRoles) {
+      try {
+        roles.drop(role);
+      } catch (DataAccessException e) {
+        err()
+            .println(
+                "Could not drop the new role " + role + ". Drop it before you run init again.");
+      }
+    }
+  }
+
   /** Granting to new roles would revoke the privileges of those that are in use. */
   private void refuseToReplaceRoles(RolesSql roles) {
     if (roles.hasOtherOperatorThan(prefix + "_operator")) {
@@ -108,6 +130,12 @@ final class InitCommand extends StoreCommand {
               + " owns the schema and cannot be the restricted runtime role."
               + " Pass another --application, or --single-role.");
     }
+    if (roles.isPrivileged(runtime)) {
+      throw new IllegalStateException(
+          "Role "
+              + runtime
+              + " must not have SUPERUSER, BYPASSRLS, CREATEROLE or CREATEDB. Nothing was changed.");
+    }
     if (owner.equals(defaultOwner)) {
       roles.createOwner(owner);
     } else if (!RolesSql.mayActAs(database.dataSource(), owner)) {
@@ -124,7 +152,9 @@ final class InitCommand extends StoreCommand {
       return role;
     }
     String password = Passwords.next();
-    roles.createLogin(role, password);
+    roles.createLogin(role);
+    newRoles.add(role);
+    roles.setPassword(role, password);
     properties.put(property + ".password", password);
     return role;
   }

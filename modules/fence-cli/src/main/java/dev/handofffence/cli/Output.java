@@ -73,6 +73,9 @@ final class Output {
    * not unique across scopes and contracts.
    */
   static @Nullable String next(WorkView work) {
+    if (work.isPurged()) {
+      return "none; the payload and history were purged";
+    }
     String retry = command("retry", work, "");
     return switch (work.state()) {
       case READY, LEASED, SUCCEEDED, CANCELED -> null;

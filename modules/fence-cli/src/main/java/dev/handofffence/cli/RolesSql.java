@@ -95,9 +95,24 @@ final class RolesSql {
     db.execute("grant create on database {0} to {1}", name(database()), name(role));
   }
 
-  /** Creates a login role. Only a hash of the password is sent to the server. */
-  void createLogin(String role, String password) throws SQLException {
+  boolean isPrivileged(String role) {
+    return db.fetchExists(
+        DSL.selectOne()
+            .from(table("pg_catalog.pg_roles"))
+            .where(field("rolname", String.class).eq(role))
+            .and("rolsuper or rolbypassrls or rolcreaterole or rolcreatedb"));
+  }
+
+  void createLogin(String role) {
     db.execute("create role {0} login", name(role));
+  }
+
+  void drop(String role) {
+    db.execute("drop role {0}", name(role));
+  }
+
+  /** Only a hash of the password is sent to the server. */
+  void setPassword(String role, String password) throws SQLException {
     connection
         .unwrap(PGConnection.class)
         .alterUserPassword(role, password.toCharArray(), "scram-sha-256");

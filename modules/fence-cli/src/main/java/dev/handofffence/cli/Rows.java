@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Command output, printed as a table or as JSON with the same field names. */
@@ -18,6 +20,10 @@ final class Rows {
 
   private static final ObjectMapper JSON =
       new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+
+  /** Control characters, line separators and bidirectional overrides. */
+  private static final Pattern UNSAFE =
+      Pattern.compile("[\\p{Cc}\\x{2028}-\\x{202e}\\x{2066}-\\x{2069}]");
 
   private final List<String> columns;
   private final List<Map<String, Object>> rows = new ArrayList<>();
@@ -81,7 +87,10 @@ final class Rows {
 
   private static String json(Object value) {
     try {
-      return JSON.writeValueAsString(value);
+      return JSON.writeValueAsString(value)
+          .lines()
+          .map(Rows::escape)
+          .collect(Collectors.joining(System.lineSeparator()));
     } catch (JsonProcessingException e) {
       throw new IllegalStateException(e);
     }
@@ -122,6 +131,13 @@ final class Rows {
   }
 
   private static String text(@Nullable Object value) {
-    return value instanceof java.time.Duration time ? Times.text(time) : Times.text(value);
+    return escape(value instanceof java.time.Duration time ? Times.text(time) : Times.text(value));
+  }
+
+  /** Uses JSON escapes, so that stored text cannot control the terminal or forge a line. */
+  static String escape(String text) {
+    return UNSAFE
+        .matcher(text)
+        .replaceAll(match -> "\\\\u%04x".formatted((int) match.group().charAt(0)));
   }
 }

@@ -1,0 +1,67 @@
+package dev.handofffence.internal.admin;
+
+import static dev.handofffence.internal.admin.RetentionSql.ERASED_SCOPE;
+import static dev.handofffence.internal.admin.RetentionSql.ERASED_WORK;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jooq.Field;
+
+/** One request to erase a job or a scope. */
+final class Erasure {
+  private final DataSource dataSource;
+  private final Binds binds;
+
+  Erasure(DataSource dataSource, String scope, String actor, String reason) {
+    Arguments.length("actor", actor, 1, 200);
+    Arguments.length("reason", reason, 1, 2000);
+    this.dataSource = dataSource;
+    this.binds =
+        new Binds()
+            .set(RetentionSql.SCOPE, Identifiers.check("scope", scope))
+            .set(RetentionSql.ACTOR, actor)
+            .set(RetentionSql.REASON, reason);
+  }
+
+  boolean ofWork(String contract, String key) {
+    binds
+        .set(RetentionSql.CONTRACT, Identifiers.check("contract", contract))
+        .set(RetentionSql.KEY, Identifiers.check("key", key));
+    return call(RetentionSql.ERASE_WORK, ERASED_WORK.REFUSAL).isPresent();
+  }
+
+  long ofScope() {
+    long erased = 0;
+    UUID after = new UUID(0, 0);
+    while (after != null) {
+      binds.set(RetentionSql.AFTER_WORK, after);
+      Row batch =
+          call(RetentionSql.ERASE_SCOPE, ERASED_SCOPE.REFUSAL)
+              .orElseThrow(() -> new FenceException(Problem.SCOPE_NOT_FOUND));
+      erased += batch.get(ERASED_SCOPE.ERASED);
+      after = batch.get(ERASED_SCOPE.LAST_WORK);
+    }
+    return erased;
+  }
+
+  private Optional<Row> call(Statement function, Field<String> refusal) {
+    Optional<Row> result =
+        AutocommitConnection.with(
+            dataSource,
+            "Erasure",
+            connection -> CatalogSql.query(connection, function, binds).optional());
+    if (result.isPresent() && result.get().get(refusal) != null) {
+      throw new FenceException(Problem.ERASURE_REFUSED, result.get().get(refusal));
+    }
+    return result;
+  }
+}

@@ -1,0 +1,43 @@
+package dev.handofffence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.fixture.ScopedRows;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class ScopeCollisionTest {
+  @AutoClose private final Store store = new Store();
+
+  @Test
+  void nameWithTheKeyOfAnotherScope_cannotAccessIt() {
+    WorkContract<String, String> charge = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    WorkQueue queue = store.queue().scope("intruder");
+    UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();
+    ScopedRows.simulateCollision(store.database);
+    String before = store.everythingOf(job);
+    WorkFilter filter = WorkFilter.all().withScope("intruder");
+    AuditInfo audit = AuditInfo.reason("a test");
+
+    assertThatThrownBy(() -> queue.enqueueAndCommit(charge.request("order-1", "a note")))
+        .hasMessageContaining("DUR427");
+    assertThatThrownBy(() -> queue.enqueueAndCommit(charge.request("order-2", "a note")))
+        .hasMessageContaining("DUR427");
+    assertThat(queue.find(charge, "order-1")).isEmpty();
+    assertThat(queue.cancel(charge, "order-1")).isEmpty();
+    assertThat(store.operator().list(filter, 10)).isEmpty();
+    assertThat(store.operator().cancel(filter, audit).changed()).isZero();
+    assertThatThrownBy(() -> store.operator().disableScope("intruder", audit))
+        .hasMessageContaining("DUR113");
+    assertThatThrownBy(() -> store.database.execute("SELECT durable.read_scope('intruder')"))
+        .hasMessageContaining("DUR427");
+
+    assertThat(store.everythingOf(job)).isEqualTo(before);
+    assertThat(store.database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("1");
+  }
+}

@@ -1,0 +1,161 @@
+package dev.handofffence.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.ScopedRows;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tables are read from the catalog, so a new table is covered as soon as it exists. */
+class ErasureTest {
+  private static final WorkContract<String, String> CHARGE =
+      Store.definition(ProviderSafety.PROVIDER_KEYED);
+  private static final AuditInfo AUDIT = AuditInfo.reason("anna@example.com asked");
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final WorkStore store = WorkStore.of(database.retention());
+  private final WorkQueue queue = WorkQueue.of(database.runtime()).scope("acme");
+  private final WorkOperator operator = WorkOperator.of(database.operator());
+
+  @Test
+  void erasedJob_keepsNoDigestAndIsStillADuplicate() {
+    var request = CHARGE.request("order-1", "1980-02-03").header("user", "anna@example.com");
+    queue.enqueueAndCommit(request);
+    operator.cancel(WorkFilter.byKey("order-1"), AUDIT);
+    String[] secrets =
+        database
+            .queryValue(
+                "SELECT concat_ws(' ', encode(payload, 'hex'), encode(fingerprint, 'hex'), provider_key, headers[2]) FROM durable.work")
+            .split(" ", -1);
+    assertThat(contents("acme")).contains(secrets);
+
+    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", "olga", "request 4711")).isTrue();
+    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", "olga", "repeated")).isTrue();
+
+    assertThat(contents("acme"))
+        .doesNotContain(secrets)
+        .contains("olga", "request 4711")
+        .doesNotContain("repeated");
+    assertThat(queue.enqueueAndCommit(request).isDuplicate()).isTrue();
+    assertThat(store.eraseWork("acme", "other", "order-1", "olga", "request")).isFalse();
+  }
+
+  @Test
+  void dataThatIsStillNeeded_isNotErased() {
+    assertThatThrownBy(this::eraseScope).hasMessageContaining("DUR113");
+    ScopedRows.insert(database, "acme");
+    assertThatThrownBy(this::eraseScope).hasMessageContainingAll("DUR425", "not disabled");
+    operator.disableScope("acme", AUDIT);
+    String before = contents("acme");
+
+    assertThatThrownBy(this::eraseScope).hasMessageContainingAll("DUR425", "unfinished");
+    assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "not finished");
+    assertThat(contents("acme")).isEqualTo(before);
+
+    database.execute("DELETE FROM durable.dispatch");
+    assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "callback");
+  }
+
+  @Test
+  void jobErasure_coversEveryTableOfAJob() {
+    String other = fillEveryTable();
+
+    eraseJob();
+
+    assertThat(tablesWithRows("work_id")).containsExactly("operator_command", "work");
+    assertThat(contents("other")).isEqualTo(other);
+  }
+
+  @Test
+  void retention_coversEveryTableOfAJob() {
+    fillEveryTable();
+    DatabaseClock clock = DatabaseClock.stop(database);
+    RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
+
+    clock.advance(Duration.ofDays(2));
+    store.purge(policy, Duration.ofHours(1));
+    assertThat(tablesWithRows("work_id")).containsExactly("operator_command", "work");
+
+    clock.advance(Duration.ofDays(6));
+    store.purge(policy, Duration.ofHours(1));
+    assertThat(tablesWithRows("work_id")).isEmpty();
+  }
+
+  @Test
+  void scopeErasure_coversEveryTableAndSeveralBatches() {
+    String other = fillEveryTable();
+    queue.enqueueAllAndCommit(
+        IntStream.range(0, 1_000).mapToObj(i -> CHARGE.request("k-" + i, "a note")).toList());
+    operator.cancel(WorkFilter.all().withScope("acme"), AUDIT);
+    operator.disableScope("acme", AuditInfo.reason("account closed"));
+
+    assertThat(eraseScope()).isEqualTo(1_001);
+    assertThat(eraseScope()).isZero();
+
+    assertThat(tablesWithRows("scope_key")).containsExactly("operator_command", "scope");
+    assertThat(contents("acme")).contains("olga,request,1001").doesNotContain("anna");
+    assertThat(contents("other")).isEqualTo(other);
+  }
+
+  @Test
+  void storedDataPage_listsEveryTableOfAScope() throws IOException {
+    assertThat(Files.readString(Path.of("../docs/stored-data.md")))
+        .contains(ScopedRows.tables(database).stream().map(table -> "`" + table + "`").toList());
+  }
+
+  /** Leaves a finished job in scope acme, and returns the contents of another scope. */
+  private String fillEveryTable() {
+    ScopedRows.insert(database, "acme");
+    assertThat(tablesWithRows("scope_key")).isEqualTo(ScopedRows.tables(database));
+    database.unchecked(
+        "DELETE FROM durable.dispatch; DELETE FROM durable.completion_event; UPDATE durable.permit SET state = 'applied'; UPDATE durable.work SET payload = 'x'");
+    ScopedRows.insert(database, "other");
+    return contents("other");
+  }
+
+  private void eraseJob() {
+    assertThat(store.eraseWork("acme", "c", "k", "olga", "request")).isTrue();
+  }
+
+  private long eraseScope() {
+    return store.eraseScope("acme", "olga", "request");
+  }
+
+  private List<String> tablesWithRows(String column) {
+    return ScopedRows.tables(database).stream()
+        .filter(
+            table ->
+                select("bool_or(jsonb_exists(to_jsonb(t), '" + column + "'))", table, "acme")
+                    .equals("t"))
+        .toList();
+  }
+
+  private String contents(String scope) {
+    return ScopedRows.tables(database).stream()
+        .map(table -> select("string_agg(t::text, ' ' ORDER BY t::text)", table, scope))
+        .toList()
+        .toString();
+  }
+
+  private String select(String aggregate, String table, String scope) {
+    return database.queryValue(
+        "SELECT %s FROM durable.%s t WHERE scope_key = durable.scope_key('%s')"
+            .formatted(aggregate, table, scope));
+  }
+}

@@ -1,0 +1,58 @@
+package dev.handofffence.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.OperatorFixture;
+import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class TombstoneTest {
+  private static final WorkContract<String, String> CHARGE =
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+
+  @AutoClose private final OperatorFixture fixture = new OperatorFixture();
+  private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
+  private final WorkQueue queue = fixture.store.queue().scope(Store.SCOPE);
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
+  void purgedJob_keepsItsStateAndCannotRunAgain(At at) {
+    UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "a note")).workId();
+    fixture.takeTo(at, Store.SCOPE, id);
+    clock.advance(Duration.ofDays(2));
+    fixture
+        .store
+        .administration()
+        .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
+
+    Work<String, String> found = queue.find(CHARGE, "order-1").orElseThrow();
+    assertThat(found.state()).hasToString(at.name());
+    assertThat(found.isPurged()).isTrue();
+    assertThat(found.result()).isEmpty();
+    assertThatThrownBy(found::payload).hasMessageContaining("DUR426");
+    assertThat(queue.cancel(CHARGE, "order-1")).map(Work::state).contains(found.state());
+
+    WorkView listed = fixture.operator().list(WorkFilter.byKey("order-1"), 10).get(0);
+    assertThat(listed.state()).isEqualTo(found.state());
+    assertThat(listed.isPurged()).isTrue();
+    assertThat(fixture.operator().content(listed)).isEmpty();
+    assertThat(fixture.operator().details(listed).history()).isEmpty();
+    assertThat(fixture.operator().retry(WorkFilter.byId(id), AuditInfo.reason("again")).changed())
+        .isZero();
+    assertThat(fixture.store.isDispatched(id)).isFalse();
+  }
+}

@@ -1,0 +1,75 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.store.WorkStore;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "erase",
+    description = "Permanently removes the data of a job or a scope. Requires the retention role.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {EraseCommands.Job.class, EraseCommands.Scope.class})
+final class EraseCommands {
+
+  private EraseCommands() {}
+
+  @Command(
+      name = "job",
+      description = "Erases a finished job. Its key is kept to prevent a second effect.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Job extends StoreCommand {
+
+    @Parameters(paramLabel = "KEY")
+    private String key;
+
+    @Option(
+        names = "--scope",
+        paramLabel = "NAME",
+        defaultValue = "default",
+        description = "The job's scope (default: ${DEFAULT-VALUE}).")
+    private String scope;
+
+    @Option(
+        names = "--contract",
+        required = true,
+        paramLabel = "NAME",
+        description = "The job's contract.")
+    private String contract;
+
+    @Mixin private AuditOptions audit;
+
+    @Override
+    public Integer call() {
+      if (!WorkStore.of(database.dataSource())
+          .eraseWork(scope, contract, key, audit.actor(), audit.reason)) {
+        err().println("No job has this key. Check --scope and --contract.");
+        return Exit.NO_MATCH;
+      }
+      Rows.of("erased").add(1).printOne(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(
+      name = "scope",
+      description =
+          "Erases all jobs of a disabled scope, including their keys. It is safe to repeat.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Scope extends StoreCommand {
+
+    @Parameters(paramLabel = "NAME")
+    private String scope;
+
+    @Mixin private AuditOptions audit;
+
+    @Override
+    public Integer call() {
+      long erased =
+          WorkStore.of(database.dataSource()).eraseScope(scope, audit.actor(), audit.reason);
+      Rows.of("erased").add(erased).printOne(out(), asJson);
+      return Exit.OK;
+    }
+  }
+}

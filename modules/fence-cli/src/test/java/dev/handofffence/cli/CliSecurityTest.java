@@ -1,0 +1,118 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.PostgresServer;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** TLS settings, credentials, stored text and erasure. */
+class CliSecurityTest {
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+  @AutoClose private static final Shell SHELL = new Shell();
+
+  private final Map<String, String> environment = SHELL.environment();
+  private final String address =
+      "jdbc:postgresql://%s:%s/%s"
+          .formatted(environment.get("PGHOST"), environment.get("PGPORT"), SHELL.database);
+  private final String url = address + "?user=" + environment.get("PGUSER");
+  private final WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+
+  @BeforeAll
+  static void init() {
+    assertThat(SHELL.init().exit()).isEqualTo(Exit.OK);
+  }
+
+  @Test
+  void sslModeVariable_appliesUnlessTheUrlOverridesIt() {
+    environment.put("PGSSLMODE", "verify-full");
+
+    assertThat(Shell.run(environment, "stats", "--url", url).exit()).isNotEqualTo(Exit.OK);
+    assertThat(Shell.run(environment, "stats", "--url", url + "&sslmode=disable").exit())
+        .isEqualTo(Exit.OK);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--url=jdbc:postgres://localhost/db?password=hunter2",
+        "--url=postgresql://anna:hunter2@localhost/db",
+        "--url=jdbc:postgresql://anna:hunter2@localhost/db",
+        "--url=ADDRESS&password=hunter2",
+        "--ulr=ADDRESS?password=hunter2",
+        "postgresql://anna:hunter2@localhost/db"
+      })
+  void mistypedUrl_doesNotRevealThePassword(String argument) {
+    Shell.Result result = SHELL.fence("init", argument.replace("ADDRESS", address));
+
+    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.out() + result.err()).isNotBlank().doesNotContain("hunter2");
+  }
+
+  @Test
+  void init_printsConnectionSettingsWithoutCredentials() {
+    environment.put("PGSSLMODE", "prefer");
+
+    Shell.Result result =
+        Shell.run(
+            environment,
+            "init",
+            "--prefix",
+            SHELL.prefix,
+            "--url",
+            url + "&sslpassword=hunter2&targetServerType=primary");
+
+    assertThat(result.out().lines())
+        .contains("spring.datasource.url=" + address + "?targetServerType=primary&sslmode=prefer");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"%p_runtime", "%p_viewer"})
+  void failedInit_leavesNoRoleWithAnUnknownPassword(String role) {
+    try (Shell shell = new Shell()) {
+      shell.sql("CREATE ROLE " + role + " LOGIN CREATEDB");
+      assertThat(shell.init().exit()).isEqualTo(Exit.FAILED);
+      shell.sql("ALTER ROLE " + role + " NOCREATEDB");
+
+      assertThat(shell.init().out().lines().filter(line -> line.contains(".password="))).hasSize(4);
+    }
+  }
+
+  @Test
+  void storedText_cannotForgeOutput() {
+    queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
+    String override = Character.toString(0x202e);
+    SHELL.fence("work", "cancel", "order-1", "--reason", "x\033[2J\233\nforged" + override);
+
+    assertThat(SHELL.fence("work", "show", "order-1").out())
+        .contains("forged")
+        .doesNotContain("\033", "\233", "\nforged", override);
+    assertThat(SHELL.fence("work", "show", "order-1", "--json").out())
+        .contains("forged")
+        .doesNotContain("\033", "\233", override);
+  }
+
+  @Test
+  void erase_removesAFinishedJobAndThenADisabledScope() {
+    WorkQueue acme = queue.scope("acme");
+    acme.enqueueAndCommit(CHARGE.request("order-2", "a note"));
+    String job = "erase job order-2 --scope acme --contract charge --reason request";
+    String[] scope = {"erase", "scope", "acme", "--reason", "request"};
+    assertThat(SHELL.fence(job.split(" ")).err()).contains("DUR425", "not finished");
+    acme.cancel(CHARGE, "order-2");
+
+    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.OK);
+    assertThat(SHELL.fence(scope).err()).contains("DUR425", "not disabled");
+    SHELL.fence("scopes", "disable", "acme", "--reason", "left");
+    assertThat(SHELL.fence(scope).out()).containsPattern("erased +1");
+    assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.NO_MATCH);
+  }
+}
