@@ -256,6 +256,20 @@ COMMENT ON TABLE durable.permit IS 'The authorization and outcome of each attemp
 COMMENT ON COLUMN durable.permit.lease_owner IS
     'Null if the permit was recreated from evidence after a restore lost the original.';
 
+-- A row commits or rolls back with the writes of the application's handoff callback.
+CREATE TABLE durable.handoff
+(
+    recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    scope_key        bigint      NOT NULL,
+    handoff_id       bigint      NOT NULL,
+    lease_generation integer     NOT NULL,
+    work_id          uuid        NOT NULL,
+    CONSTRAINT handoff_pk PRIMARY KEY (scope_key, work_id, lease_generation, handoff_id)
+);
+
+COMMENT ON TABLE durable.handoff IS 'Committed handoffs. Unless its contract is idempotent, an attempt without a row has sent nothing.';
+COMMENT ON COLUMN durable.handoff.handoff_id IS 'Identifies the fence call. Random, because transaction ids are reused after a crash.';
+
 -- A row is inserted by the transaction that finishes a job and deleted by the transaction that runs its completion
 -- callback.
 CREATE TABLE durable.completion_event
@@ -336,6 +350,9 @@ COMMENT ON COLUMN durable.operator_command.affected IS 'The number of jobs that 
 CREATE TRIGGER work_event_immutable_trg
     BEFORE UPDATE OR TRUNCATE ON durable.work_event
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
+CREATE TRIGGER handoff_immutable_trg
+    BEFORE UPDATE OR TRUNCATE ON durable.handoff
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
 CREATE TRIGGER permit_immutable_trg
     BEFORE UPDATE OF granted_at, scope_key, lease_generation, attempt, epoch_no, work_id, lease_owner ON durable.permit
     FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
@@ -353,7 +370,7 @@ $$
     DECLARE
         scope_owned text;
     BEGIN
-        FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'work_event', 'operator_command',
+        FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'handoff', 'work_event', 'operator_command',
             'completion_event']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);

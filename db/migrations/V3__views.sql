@@ -55,6 +55,9 @@ SELECT p.scope_key, p.work_id, p.granted_at, p.lease_generation, 1, 'claimed', N
 FROM durable.permit p
 WHERE p.lease_owner IS NOT NULL
 UNION ALL
+SELECT h.scope_key, h.work_id, h.recorded_at, h.lease_generation, 1, 'handed_off', NULL, NULL, NULL
+FROM durable.handoff h
+UNION ALL
 SELECT p.scope_key, p.work_id, p.settled_at, p.lease_generation, 2,
        CASE p.state WHEN 'applied' THEN 'succeeded' ELSE p.state::text END, p.code, NULL, NULL
 FROM durable.permit p

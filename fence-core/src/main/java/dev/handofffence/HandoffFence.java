@@ -23,6 +23,10 @@ import org.jooq.Configuration;
  * closes your transaction, and its locks are held until the transaction completes. Call it before
  * acquiring application locks.
  *
+ * <p><b>Durability.</b> A prepared handoff inserts a handoff record and raises {@code
+ * synchronous_commit} to at least {@code on} until your transaction ends. Do not lower it again. A
+ * lost attempt without a record is assumed to have sent nothing and is retried.
+ *
  * <p><b>Timeouts.</b> The fence does not change your timeouts. It logs one warning per queue if
  * {@code lock_timeout}, {@code statement_timeout} or {@code idle_in_transaction_session_timeout} is
  * 0, because a stalled process could then block its job indefinitely.
@@ -109,8 +113,10 @@ public interface HandoffFence {
    * @param handoff the prepared handoff returned by {@code execute}
    * @throws HandoffNotCommittedException if the commit cannot be confirmed; do not call the
    *     provider
-   * @throws FenceException DUR103 if the store is unavailable, DUR115 if the database is a
-   *     different store or a standby, or DUR108 if the epoch has changed
+   * @throws java.util.concurrent.CancellationException if the attempt was canceled, has timed out,
+   *     or its lease has expired by the local clock; do not call the provider
+   * @throws FenceException DUR103 if the store or its synchronous standby is unavailable, DUR115 if
+   *     the database is a different store or a standby, or DUR108 if the epoch has changed
    */
   void requireCommitted(HandoffResult handoff);
 }

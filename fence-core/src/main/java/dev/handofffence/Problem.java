@@ -154,11 +154,11 @@ public enum Problem {
       "The database clock has reached the deadline of the job or request.",
       "When enqueueing, set a later deadline. In an executor, return failedWithoutEffect or "
           + "retryBeforeEffect without calling the provider."),
-  /** DUR124: An executor reported success without a prepared handoff. */
+  /** DUR124: An executor reported success without a committed handoff. */
   HANDOFF_MISSING(
       "DUR124",
-      "An executor reported success without a prepared handoff.",
-      "The executor bypassed the fence or ignored a rejected handoff.",
+      "An executor reported success without a committed handoff.",
+      "The executor bypassed the fence, ignored a rejected handoff or rolled it back.",
       "Call the provider in work.handOff(...).thenSend(...), or after fence().execute() has "
           + "prepared a handoff. If the call is safe to repeat, declare the contract IDEMPOTENT."),
 

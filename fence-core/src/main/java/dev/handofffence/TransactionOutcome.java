@@ -9,8 +9,8 @@ public enum TransactionOutcome {
   /** The transaction is still open. */
   IN_PROGRESS,
   /**
-   * The status is no longer available: the server has discarded it, or another transaction has
-   * since settled or locked the permit.
+   * The handoff can no longer be confirmed: its claim has ended, or the server does not know the
+   * transaction.
    */
   UNKNOWN
 }

@@ -5,6 +5,6 @@ import dev.handofffence.internal.handoff.Invocation;
 /** Must not compile: the constructor is inaccessible even on the class path. */
 final class BindsAFence {
   Object live() {
-    return new Invocation(null, null, null, null);
+    return new Invocation(null, null, null, null, null);
   }
 }

@@ -10,6 +10,7 @@ import java.util.Optional;
  * @param leaseGeneration the lease generation of the attempt
  * @param state what is known about the effect
  * @param grantedAt when the permit was granted
+ * @param handedOffAt when the first committed handoff of the attempt began; empty if it has none
  * @param settledAt when the outcome was last recorded; empty while the attempt is running
  */
 public record PermitView(
@@ -17,4 +18,5 @@ public record PermitView(
     int leaseGeneration,
     PermitState state,
     Instant grantedAt,
+    Optional<Instant> handedOffAt,
     Optional<Instant> settledAt) {}

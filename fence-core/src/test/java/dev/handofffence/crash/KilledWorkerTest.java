@@ -31,17 +31,17 @@ class KilledWorkerTest {
           """
           KILLED AT,  SAFETY,                 STATE,                             PERMITS,            EFFECTS, HANDOFFS
           CLAIMED,    IDEMPOTENT,             succeeded,                         unresolved applied, 1,       1
-          CLAIMED,    PROVIDER_KEYED,         succeeded,                         unresolved applied, 1,       1
-          CLAIMED,    RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, unresolved,         0,       0
-          CLAIMED,    MANUAL_RESOLUTION,      suspended/manual_resolution,       unresolved,         0,       0
+          CLAIMED,    PROVIDER_KEYED,         succeeded,                         no_effect applied,  1,       1
+          CLAIMED,    RECONCILE_BEFORE_RETRY, succeeded,                         no_effect applied,  1,       1
+          CLAIMED,    MANUAL_RESOLUTION,      succeeded,                         no_effect applied,  1,       1
           STARTED,    IDEMPOTENT,             succeeded,                         unresolved applied, 1,       1
-          STARTED,    PROVIDER_KEYED,         succeeded,                         unresolved applied, 1,       1
-          STARTED,    RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, unresolved,         0,       0
-          STARTED,    MANUAL_RESOLUTION,      suspended/manual_resolution,       unresolved,         0,       0
+          STARTED,    PROVIDER_KEYED,         succeeded,                         no_effect applied,  1,       1
+          STARTED,    RECONCILE_BEFORE_RETRY, succeeded,                         no_effect applied,  1,       1
+          STARTED,    MANUAL_RESOLUTION,      succeeded,                         no_effect applied,  1,       1
           DECIDED,    IDEMPOTENT,             succeeded,                         unresolved applied, 1,       1
-          DECIDED,    PROVIDER_KEYED,         succeeded,                         unresolved applied, 1,       1
-          DECIDED,    RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, unresolved,         0,       0
-          DECIDED,    MANUAL_RESOLUTION,      suspended/manual_resolution,       unresolved,         0,       0
+          DECIDED,    PROVIDER_KEYED,         succeeded,                         no_effect applied,  1,       1
+          DECIDED,    RECONCILE_BEFORE_RETRY, succeeded,                         no_effect applied,  1,       1
+          DECIDED,    MANUAL_RESOLUTION,      succeeded,                         no_effect applied,  1,       1
           HANDED_OFF, IDEMPOTENT,             succeeded,                         unresolved applied, 1,       2
           HANDED_OFF, PROVIDER_KEYED,         succeeded,                         unresolved applied, 1,       2
           HANDED_OFF, RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, unresolved,         0,       1
@@ -163,7 +163,8 @@ class KilledWorkerTest {
     }
 
     boolean wasRepeated(ProviderSafety safety) {
-      return killedAt != Breakpoint.FINISHED && Ledger.isRepeatable(safety);
+      return killedAt != Breakpoint.FINISHED
+          && (Ledger.isRepeatable(safety) || handoffsBefore.getOrDefault(safety, 0) == 0);
     }
   }
 }

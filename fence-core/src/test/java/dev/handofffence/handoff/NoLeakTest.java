@@ -155,13 +155,13 @@ class NoLeakTest extends HandoffFixture {
 
   @Test
   void logLine_isAFixedText() throws Exception {
-    caller.execute("SET synchronous_commit = off");
+
     work = PermittedWork.create(database, PermittedWork.queue(database).build());
     try (CapturedLog log = CapturedLog.start()) {
       for (int call = 0; call < 31; call++) {
         prepare(work.fence());
       }
-      assertThat(log.text()).contains("synchronous_commit off").contains("More than 30 handoffs");
+      assertThat(log.text()).contains("More than 30 handoffs");
       assertNothingLeaks(log.text());
     }
   }

@@ -47,7 +47,9 @@ class HistoryTest {
     UUID work = fixture.workAt(at, scope, KEYED);
 
     assertThat(fixture.store.history(work)).isEqualTo(history);
-    assertThat(events(work)).containsExactly(history.replaceAll(":\\w+", "").split(" "));
+    assertThat(events(work))
+        .filteredOn(event -> !event.equals("handed_off"))
+        .containsExactly(history.replaceAll(":\\w+", "").split(" "));
   }
 
   @Test
@@ -57,7 +59,14 @@ class HistoryTest {
 
     assertThat(fixture.find(scope, work).orElseThrow().history())
         .extracting(entry -> entry.event() + " " + entry.leaseGeneration())
-        .containsExactly("enqueued 0", "claimed 1", "unresolved 1", "claimed 2", "succeeded 2");
+        .containsExactly(
+            "enqueued 0",
+            "claimed 1",
+            "handed_off 1",
+            "unresolved 1",
+            "claimed 2",
+            "handed_off 2",
+            "succeeded 2");
   }
 
   @Test
@@ -73,7 +82,7 @@ class HistoryTest {
 
     assertThat(events(work))
         .hasSize(100)
-        .startsWith("claimed", "late_outcome")
+        .startsWith("handed_off", "late_outcome")
         .endsWith("late_outcome");
   }
 

@@ -125,7 +125,7 @@ class OperatorQueriesTest {
         .containsExactly(PermitState.UNRESOLVED);
     assertThat(details.history())
         .extracting(WorkHistoryEntry::event)
-        .containsExactly("enqueued", "claimed", "unresolved", "suspended");
+        .containsExactly("enqueued", "claimed", "handed_off", "unresolved", "suspended");
     assertThat(fixture.find(Store.newScope(), work)).isEmpty();
   }
 

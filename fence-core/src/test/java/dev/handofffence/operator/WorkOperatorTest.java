@@ -80,7 +80,7 @@ class WorkOperatorTest {
     assertThat(found.code()).contains("provider_503");
     assertThat(operator.details(found).history())
         .extracting(WorkHistoryEntry::event)
-        .containsExactly("enqueued", "claimed", "no_effect");
+        .containsExactly("enqueued", "claimed", "handed_off", "no_effect");
     assertThat(operator.list(byKey("order-4711").withScope("tenant-a"), 10)).isEmpty();
     assertThat(operator.list(WorkFilter.byId(wanted), 10)).hasSize(1);
   }

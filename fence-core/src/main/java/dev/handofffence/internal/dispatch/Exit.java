@@ -20,7 +20,7 @@ public enum Exit {
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,
-  /** The lease expired. Ambiguous like {@link #UNKNOWN}, but the first 100 use no attempt. */
+  /** The lease expired. Ambiguous if the attempt could have sent. The first 100 use no attempt. */
   LOST,
   /** The deadline or the idempotency window passed while the job was ready. */
   EXPIRED

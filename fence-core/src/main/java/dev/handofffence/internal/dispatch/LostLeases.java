@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LostLeases {
 
-  private static final Script SETTLE = Script.of(PreambleSql.ENTER, SettleSql.OVERDUE);
+  private static final Script SETTLE =
+      Script.of(PreambleSql.ENTER, SettleSql.LOCK_OVERDUE, SettleSql.OVERDUE);
 
   private final StoreIdentity store;
 

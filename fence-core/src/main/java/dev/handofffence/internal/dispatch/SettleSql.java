@@ -5,6 +5,8 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.isScope;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.arrayAgg;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
@@ -70,6 +72,13 @@ final class SettleSql {
   private static final Condition IS_READY = ROW.STATE.eq(inline(DispatchState.ready));
   private static final Condition IS_LEASED = ROW.STATE.eq(inline(DispatchState.leased));
   private static final Condition IS_OWNED = LeaseBatchSql.isOwned(ROW);
+
+  /** Passes the ids of the locked jobs from {@link #LOCK_OVERDUE} to {@link #OVERDUE}. */
+  private static final String LOCKED_IDS = "durable.locked_work";
+
+  private static final Condition WAS_LOCKED =
+      ROW.WORK_ID.eq(any(SessionSettings.setting(LOCKED_IDS).cast(SQLDataType.UUID.array())));
+
   private static final Condition IS_OVERDUE =
       IS_LEASED
           .and(ROW.LEASE_EXPIRES_AT.le(CLOCK))
@@ -81,8 +90,14 @@ final class SettleSql {
   /** Records the lease owner's outcomes. Waits for locked rows. */
   static final Statement REPORTED_BLOCKING = settle(OUTCOMES, reported(), IS_OWNED, false);
 
+  /**
+   * Locks the jobs that have no open handoff, so that the next statement sees all their handoff
+   * records.
+   */
+  static final Statement LOCK_OVERDUE = lockOverdue();
+
   /** Recovers expired leases and ready jobs that missed a deadline. Skips locked rows. */
-  static final Statement OVERDUE = settle(LOST, overdue(), IS_OVERDUE, true);
+  static final Statement OVERDUE = settle(LOST, overdue(), IS_OVERDUE.and(WAS_LOCKED), true);
 
   private SettleSql() {}
 
@@ -100,6 +115,12 @@ final class SettleSql {
             .from(transition.output()));
   }
 
+  private static Statement lockOverdue() {
+    CommonTableExpression<?> work = lockWork(LOST, true);
+    Field<String> ids = coalesce(arrayAgg(LOST.workId).cast(SQLDataType.VARCHAR), inline("{}"));
+    return Statement.of(with(work).select(SessionSettings.setLocally(LOCKED_IDS, ids)).from(work));
+  }
+
   private static List<Field<?>> reported() {
     Field<Instant> notBefore = coalesce(Times.plusMicros(CLOCK, DELAY.field()), ROW.NOT_BEFORE);
     return List.of(EXIT.field(), CODE.field(), RESULT.field(), notBefore.as(ROW.NOT_BEFORE));
@@ -110,7 +131,10 @@ final class SettleSql {
         when(IS_READY, inline(TransitionSql.text(Exit.EXPIRED)))
             .otherwise(inline(TransitionSql.text(Exit.LOST)))
             .as(TransitionSql.EXIT),
-        when(IS_LEASED, inline("lease_expired"))
+        when(
+                IS_LEASED.and(HandoffRecordSql.provesNoEffect(ROW)),
+                inline(TransitionRulesSql.LOST_BEFORE_HANDOFF))
+            .when(IS_LEASED, inline("lease_expired"))
             .when(ROW.DEADLINE_AT.le(CLOCK), inline("deadline_passed"))
             .otherwise(inline("idempotency_window_passed"))
             .as(TransitionSql.CODE),

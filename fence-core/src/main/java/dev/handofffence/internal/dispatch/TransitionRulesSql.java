@@ -45,6 +45,9 @@ final class TransitionRulesSql {
   /** The code of a success that was reported after the deadline and needs an operator decision. */
   static final String SUCCEEDED_AFTER_DEADLINE = "succeeded_after_deadline";
 
+  /** The code of a lost lease for which {@link HandoffRecordSql#provesNoEffect} holds. */
+  static final String LOST_BEFORE_HANDOFF = "lease_expired_before_handoff";
+
   /** Lost leases beyond this number count as attempts. */
   private static final short MAX_FREE_LOST_LEASES = 100;
 
@@ -106,6 +109,7 @@ final class TransitionRulesSql {
     Condition noEffect = job.causedBy(Exit.RETRY, Exit.NO_EFFECT).or(deferred(job));
     Condition inTime = isNotTrue(job.get(DISPATCH.DEADLINE_AT).le(job.get(NOW)));
     return job.was(DispatchState.leased)
+        .andNot(job.causedBy(Exit.LOST).and(job.get(CODE).eq(inline(LOST_BEFORE_HANDOFF))))
         .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED).and(inTime)));
   }
 

@@ -77,6 +77,7 @@ public final class TransitionSql {
           DISPATCH.WORK_ID,
           DISPATCH.CONTRACT_KEY,
           DISPATCH.EPOCH_NO,
+          DISPATCH.LEASE_GENERATION,
           DISPATCH.STATE,
           DISPATCH.ATTEMPT,
           DISPATCH.LOST_LEASE_COUNT,

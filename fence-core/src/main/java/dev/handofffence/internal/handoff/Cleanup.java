@@ -21,10 +21,12 @@ final class Cleanup {
   private static final long BUDGET_NANOS = SECONDS.toNanos(5);
 
   private final SqlSession session;
+  private final TransactionOwner owner;
   private long startedAt;
   private boolean started;
 
-  Cleanup(SqlSession session) {
+  Cleanup(SqlSession session, TransactionOwner owner) {
+    this.owner = owner;
     this.session = session;
   }
 
@@ -70,7 +72,13 @@ final class Cleanup {
     }
   }
 
+  /**
+   * Rolls back to a savepoint. Does nothing if the whole transaction is about to be rolled back.
+   */
   void run(Step statements) {
+    if (!owner.needsSavepoints()) {
+      return;
+    }
     query(
         c -> {
           statements.send(c);

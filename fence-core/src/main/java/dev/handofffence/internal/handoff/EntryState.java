@@ -8,7 +8,5 @@ import org.jspecify.annotations.Nullable;
  * @param session the session before the call
  * @param hasScope whether the store matches and contains the scope; rows are locked only then
  * @param refusal the first failed row check, or null
- * @param lastLocker the permit's {@code xmax} after locking it, or 0 if there is no permit
  */
-record EntryState(
-    HandoffSession session, boolean hasScope, @Nullable RowRefusal refusal, long lastLocker) {}
+record EntryState(HandoffSession session, boolean hasScope, @Nullable RowRefusal refusal) {}

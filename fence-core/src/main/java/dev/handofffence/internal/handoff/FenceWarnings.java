@@ -15,9 +15,7 @@ public final class FenceWarnings {
   FenceWarnings() {}
 
   enum Warning {
-    ASYNCHRONOUS_COMMIT(
-        "A handoff ran in a session with synchronous_commit off: a crash of the server may lose its"
-            + " ledger row after the provider was called. Set synchronous_commit to on."),
+
     /** The fence does not set timeouts in the caller's transaction. */
     UNBOUNDED_TIMEOUT(
         "A handoff ran in a transaction where lock_timeout, statement_timeout or"

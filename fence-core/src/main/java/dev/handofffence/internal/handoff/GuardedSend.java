@@ -1,12 +1,13 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.internal.handoff.NotPreparedException.requirePrepared;
+
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.Handoff;
 import dev.handofffence.HandoffCallback;
 import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
@@ -22,7 +23,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +52,6 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
    * The attempt that performs the send.
    *
    * @param timeout canceled when the attempt times out, which interrupts the send
-   * @param lease whether the lease is still valid by the local clock
    */
   public record Attempt(
       UUID workId,
@@ -61,7 +60,6 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       TransactionRunner transactions,
       CancellationToken cancellation,
       CancellationToken timeout,
-      BooleanSupplier lease,
       DecisionListener listener) {}
 
   /** Receives the result code and duration of each handoff. */
@@ -178,18 +176,13 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   private Decision<T, R> decide() {
     try {
       ResultHolder<T> holder = new ResultHolder<>();
-      OperationResult<HandoffResult> returned = handOff(holder);
-      if (returned instanceof OperationResult.Failure<HandoffResult> refused) {
-        return Decision.again(refused.problem().code());
-      }
-      HandoffResult result = returned.orElseThrow();
-      if (!result.handoffPrepared()) {
-        return new Decision<>("denied", null, denied);
-      }
+      HandoffResult result = handOff(holder);
       attempt.invocation.fence().requireCommitted(result); // after the connection was released
-      return isStopped()
-          ? Decision.again("canceled")
-          : new Decision<>("prepared", holder.returned.value, null);
+      return new Decision<>("prepared", holder.returned.value, null);
+    } catch (NotPreparedException e) {
+      return e.refusal == null
+          ? new Decision<>("denied", null, denied)
+          : Decision.again(e.refusal.code());
     } catch (CancellationException e) {
       return Decision.again("canceled");
     } catch (Throwable e) { // includes Error: nothing has been sent yet
@@ -205,19 +198,24 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   }
 
   /** A framework must commit its own transaction so that its synchronizations run. */
-  private OperationResult<HandoffResult> handOff(ResultHolder<T> holder) {
+  private HandoffResult handOff(ResultHolder<T> holder) {
     HandoffCallback<RuntimeException> callback =
         (same, token) -> {
           holder.returned = action.run(same.dsl());
-          attempt.transactions.flush(same); // inside the savepoint, so a denial undoes it
+          attempt.transactions.flush(same); // before the final checks
           return holder.returned.approved;
         };
     InvocationFence fence = attempt.invocation.ownFence();
     return attempt.transactions instanceof OwnTransactions own
         ? own.withAnyIsolation(
-            tx -> fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation))
+            tx ->
+                requirePrepared(
+                    fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation)))
         : attempt.transactions.inNewTransaction(
-            tx -> fence.executeIn(TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation));
+            tx ->
+                requirePrepared(
+                    fence.executeIn(
+                        TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation)));
   }
 
   @SuppressWarnings("NullAway") // the value is null only if T is Void
@@ -247,10 +245,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
 
   /** Returns whether local state already rules out sending. */
   private boolean isStopped() {
-    return attempt.cancellation.isCancelled()
-        || attempt.timeout.isCancelled()
-        || !attempt.lease.getAsBoolean()
-        || !attempt.invocation.isLive();
+    return !attempt.invocation.maySend();
   }
 
   private WorkExit<R> exitOf(Exception thrown) {

@@ -4,8 +4,6 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.dispatch.Claim;
-import dev.handofffence.internal.store.TransactionId;
 import java.sql.SQLException;
 import java.util.Optional;
 
@@ -81,16 +79,11 @@ final class HandoffCall<X extends Exception> {
   }
 
   private HandoffResult result(boolean prepared, EntryState entryState) {
-    Claim claim = call.invocation().claim();
+
     return new HandoffDecision(
         prepared,
-        new TransactionId(
-            call.invocation().store(),
-            entryState.session().transactionId(),
-            claim.scope(),
-            claim.workId(),
-            claim.leaseGeneration(),
-            entryState.lastLocker()),
+        call.handoffId(),
+        entryState.session().transactionId(),
         prepared && call.isLibraryManaged());
   }
 }

@@ -7,8 +7,8 @@ import java.sql.Connection;
 /**
  * The state of one fence call.
  *
- * @param mark identifies the callback's subtransaction; random, so that a callback that recreates
- *     the fence's savepoints cannot hard-code it
+ * @param handoffId identifies the handoff record and the callback's subtransaction; random, so that
+ *     a callback that recreates the fence's savepoints cannot hard-code it
  */
 record HandoffContext(
     Invocation invocation,
@@ -18,14 +18,17 @@ record HandoffContext(
     StatementGuard guard,
     Cleanup cleanup,
     CallCount callCount,
-    String mark) {
+    long handoffId) {
+
+  /** The value of the marker setting during the callback. */
+  String mark() {
+    return Long.toHexString(handoffId);
+  }
 
   /** Logs warnings about unsafe session settings. */
   void warn(HandoffSession session) {
     FenceWarnings warnings = invocation.settings().warnings();
-    if (!session.commitsDurably()) {
-      warnings.report(FenceWarnings.Warning.ASYNCHRONOUS_COMMIT);
-    }
+
     if (session.hasUnboundedTimeout()) {
       warnings.report(FenceWarnings.Warning.UNBOUNDED_TIMEOUT);
     }

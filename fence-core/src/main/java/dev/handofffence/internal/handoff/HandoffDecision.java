@@ -1,13 +1,14 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.HandoffResult;
-import dev.handofffence.internal.store.TransactionId;
 
 /**
  * A fence decision and the transaction that must commit for it to take effect.
  *
+ * @param handoffId identifies the handoff record
+ * @param transactionId the 64-bit transaction id, used only to explain a missing record
  * @param isCommitted whether the final round trip already confirmed the commit
  */
 public record HandoffDecision(
-    boolean handoffPrepared, TransactionId transactionId, boolean isCommitted)
+    boolean handoffPrepared, long handoffId, long transactionId, boolean isCommitted)
     implements HandoffResult {}

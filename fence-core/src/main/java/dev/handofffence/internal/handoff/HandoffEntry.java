@@ -62,10 +62,8 @@ final class HandoffEntry {
       Optional<Problem> storeProblem =
           call.cleanup()
               .query(
-                  c ->
-                      StoreCheck.problem(
-                          HandoffExitSql.rollbackAndReadStore(c), call.invocation().store()));
-      return OperationResult.failure(storeProblem.orElse(Problem.SCOPE_NOT_FOUND));
+                  c -> StoreCheck.problem(HandoffExitSql.readStore(c), call.invocation().store()));
+      return refuse(storeProblem.orElse(Problem.SCOPE_NOT_FOUND));
     }
     RowRefusal rowRefusal = entryState.refusal();
     if (rowRefusal == null) {
@@ -74,21 +72,26 @@ final class HandoffEntry {
     if (rowRefusal.isMissingRow()) {
       return refusedAsAbsent(rowRefusal);
     }
+    return refuse(rowRefusal.problem());
+  }
+
+  private OperationResult<EntryState> refuse(Problem problem) {
     call.cleanup().run(HandoffExitSql::rollbackCall);
-    return OperationResult.failure(rowRefusal.problem());
+    return OperationResult.failure(problem);
   }
 
   /** Distinguishes a missing row from one that a broken row-level security policy cannot lock. */
   private OperationResult<EntryState> refusedAsAbsent(RowRefusal refusal) {
     boolean isVisible =
-        call.cleanup()
-            .query(
-                c -> HandoffExitSql.rollbackAndCheckVisible(c, refusal, call.invocation().claim()));
-    return OperationResult.failure(isVisible ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
+        call.cleanup().query(c -> HandoffExitSql.isVisible(c, refusal, call.invocation().claim()));
+    return refuse(isVisible ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
   }
 
   /** Determines why the server rejected the transaction. */
   private RuntimeException unusable() {
+    if (!call.owner().needsSavepoints()) {
+      return CallersTransaction.required("the transaction is read-only or not READ COMMITTED");
+    }
     return CallersTransaction.required(
         call.cleanup().query(HandoffExitSql::rollbackAndCheckReadOnly)
             ? "the server or the transaction is read-only: connect to the primary"
@@ -107,7 +110,8 @@ final class HandoffEntry {
     if (!UNDEFINED_TABLE_OR_SCHEMA.contains(state)) {
       throw call.cleanup().after(failure, HandoffExitSql::rollbackCall);
     }
-    if (call.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {
+    if (!call.owner().needsSavepoints()
+        || call.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {
       return OperationResult.failure(Problem.SCHEMA_MISSING);
     }
     throw failure;

@@ -1,8 +1,6 @@
 package dev.handofffence.internal.handoff;
 
-import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.STORE;
-import static dev.handofffence.internal.handoff.HandoffRowsSql.LAST_LOCKER;
 import static dev.handofffence.internal.handoff.HandoffSessionSql.MARKER_SETTING;
 import static dev.handofffence.internal.handoff.HandoffSessionSql.require;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
@@ -11,6 +9,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
+import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
@@ -23,13 +22,14 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
 import org.jooq.Condition;
+import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The round trip before the callback: sets both savepoints, acquires the locks in order and reads
- * the job's state (protocol section 6, steps 2 to 8).
+ * The round trip before the callback: acquires the locks in order, reads the job's state and
+ * inserts the handoff record (protocol section 6, steps 2 to 8).
  */
 final class HandoffEntrySql {
 
@@ -59,34 +59,39 @@ final class HandoffEntrySql {
               .from(STORE)
               .where(StoreSql.IS_USABLE));
 
-  private static final Statement MARK_CALLBACK =
+  private static final Field<String> MARK_CALLBACK = setLocally(MARKER_SETTING, MARK).as("mark");
+
+  private static final Statement LOCK_ROWS =
+      Statement.ofRows(select(HandoffRowsSql.REFUSAL).from(HandoffRowsSql.LOCKED_ROWS));
+
+  /** PostgreSQL executes an unreferenced INSERT after the main query, so the locks come first. */
+  private static final Statement LOCK_ROWS_AND_RECORD =
       Statement.ofRows(
-          select(LAST_LOCKER, setLocally(MARKER_SETTING, MARK).as("mark"))
-              .from(PERMIT)
-              .where(HandoffRowsSql.PERMIT_KEY));
+          with(HandoffRowsSql.RECORD)
+              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK)
+              .from(HandoffRowsSql.LOCKED_ROWS));
 
   /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */
-  private static final Statement SAVEPOINT = HandoffSessionSql.OPERATION_SAVEPOINT.set();
-
-  private static final Script LOCKS =
+  private static final Script CALLER_ENTRY =
       Script.of(
+          HandoffSessionSql.OPERATION_SAVEPOINT.set(),
           READ_SESSION_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
-          HandoffRowsSql.LOCK,
+          LOCK_ROWS,
           HandoffSessionSql.CALLBACK_SAVEPOINT.set(),
-          MARK_CALLBACK);
+          Statement.of(with(HandoffRowsSql.RECORD).select(MARK_CALLBACK)));
 
-  private static final Script ENTRY = Script.of(SAVEPOINT).then(LOCKS);
-
-  private static final Script ENTRY_WITH_TIMEOUTS =
-      Script.of(SAVEPOINT, Statement.of(select(HandoffTimeoutsSql.SET))).then(LOCKS);
-
-  /** Overrides pool and role defaults in a library-managed transaction. */
-  private static final Script BEGINNING_AND_ENTRY =
+  private static final Script FRAMEWORK_ENTRY =
       Script.of(
-              Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"),
-              Statement.of(select(StoreSql.flushesCommit(true)).select(HandoffTimeoutsSql.SET)))
-          .then(ENTRY);
+          Statement.of(select(HandoffTimeoutsSql.SET)),
+          READ_SESSION_AND_LOCK_EPOCH,
+          LOCK_SCOPE_OF_OUR_STORE,
+          LOCK_ROWS_AND_RECORD);
+
+  /** Overrides the default isolation level of the pool and the role. */
+  private static final Script LIBRARY_ENTRY =
+      Script.of(Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"))
+          .then(FRAMEWORK_ENTRY);
 
   private HandoffEntrySql() {}
 
@@ -99,14 +104,16 @@ final class HandoffEntrySql {
     Binds binds =
         StoreSql.bind(HandoffRowsSql.bind(claim), store)
             .set(SCOPES, scopes(claim))
+            .set(HandoffRowsSql.HANDOFF_ID, call.handoffId())
             .set(MARK, call.mark());
     Script entry =
         switch (call.owner()) {
-          case CALLER -> ENTRY;
-          case FRAMEWORK -> ENTRY_WITH_TIMEOUTS;
-          case LIBRARY -> BEGINNING_AND_ENTRY;
+          case CALLER -> CALLER_ENTRY;
+          case FRAMEWORK -> FRAMEWORK_ENTRY;
+          case LIBRARY -> LIBRARY_ENTRY;
         };
     return entryState(
+        call.owner(),
         new RoundTrip()
             .add(entry, HandoffTimeoutsSql.bind(binds, call.invocation().settings().timeouts()))
             .executePrepared(call.transaction().session(), call.guard()));
@@ -117,14 +124,13 @@ final class HandoffEntrySql {
     return "{" + claim.scopeKey() + "}";
   }
 
-  private static EntryState entryState(Results results) {
-    Rows locked = results.of(HandoffRowsSql.LOCK);
-    Rows permit = results.of(MARK_CALLBACK);
+  private static EntryState entryState(TransactionOwner owner, Results results) {
+    Rows session = results.of(READ_SESSION_AND_LOCK_EPOCH);
+    Rows locked = results.of(owner.needsSavepoints() ? LOCK_ROWS : LOCK_ROWS_AND_RECORD);
     return new EntryState(
-        HandoffSessionSql.session(results.of(READ_SESSION_AND_LOCK_EPOCH).single()),
+        HandoffSessionSql.session(session.single()),
         !locked.isEmpty(),
-        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)),
-        permit.isEmpty() ? 0 : permit.single().get(LAST_LOCKER));
+        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)));
   }
 
   private static @Nullable RowRefusal refusal(@Nullable String name) {

@@ -52,7 +52,7 @@ final class HandoffExit {
       if (prepared && call.isLibraryManaged()) {
         Uninterrupted.send(this::checkAndCommit);
       } else {
-        call.cleanup().send(c -> HandoffExitSql.check(c, binds, prepared));
+        call.cleanup().send(c -> HandoffExitSql.check(c, binds, call.owner(), prepared));
       }
       return Optional.empty();
     } catch (SQLException e) {
@@ -120,7 +120,7 @@ final class HandoffExit {
     }
     requireUnchanged(sessionAfter(e));
     if (state.equals(DIVISION_BY_ZERO)) {
-      return Optional.of(call.cleanup().query(c -> HandoffExitSql.refuse(c, binds)));
+      return Optional.of(call.cleanup().query(c -> HandoffExitSql.refuse(c, binds, call.owner())));
     }
     throw call.cleanup().after(FenceErrors.statementFailed(e), this::undo);
   }

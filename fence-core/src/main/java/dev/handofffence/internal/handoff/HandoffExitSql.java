@@ -32,6 +32,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.StatementGuard;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
+import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The round trips after the callback. A failed check divides by zero, which skips the remaining
- * statements. Each script starts with a savepoint statement to bypass the driver's autosave.
+ * statements. A leading savepoint statement bypasses the driver's autosave.
  */
 final class HandoffExitSql {
 
@@ -79,12 +80,15 @@ final class HandoffExitSql {
    * If the caller had no scope, this also clears the session-level value. A callback that set the
    * same scope for the session is undetectable and would leak it into the connection pool.
    */
+  private static final List<Field<?>> CHECK_AND_RESTORE =
+      List.of(
+          require(condition(TIME_IS_LEFT).and(SESSION_IS_UNCHANGED)),
+          set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
+          setLocally(MARKER_SETTING, PRIOR_MARKER));
+
+  /** A missing handoff record proves that nothing was sent, so its commit must be durable. */
   private static final Statement CHECK =
-      Statement.of(
-          select(
-              require(condition(TIME_IS_LEFT).and(SESSION_IS_UNCHANGED)),
-              set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
-              setLocally(MARKER_SETTING, PRIOR_MARKER)));
+      Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.raiseSynchronousCommit()));
 
   /** Detects a savepoint that the callback replaced: rolling back to it leaves the mark set. */
   private static final Field<Integer> IS_BEFORE_CALLBACK =
@@ -110,7 +114,12 @@ final class HandoffExitSql {
       Script.of(SET_CHECK, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
 
   private static final Script CHECK_AND_COMMIT =
-      CHECK_AND_KEEP.then(Script.of(Statement.ofText("COMMIT")));
+      Script.of(
+          SET_CHECK,
+          Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.flushesCommit(true))),
+          Statement.ofText("COMMIT"));
+
+  private static final Script CHECK_ONLY = Script.of(SET_CHECK, CHECK);
 
   private static final Script CHECK_AND_UNDO =
       Script.of(SET_CHECK, CHECK, BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
@@ -154,12 +163,6 @@ final class HandoffExitSql {
   private static final Script ROLLBACK_AND_READ_ACCESS_MODE =
       Script.of(BACK_TO_OPERATION, READ_ACCESS_MODE, RELEASE_OPERATION);
 
-  /**
-   * Reads the store while the epoch lock is still held, so it sees the row that failed the check.
-   */
-  private static final Script READ_STORE_AND_ROLLBACK =
-      Script.of(BACK_TO_CALLBACK, StoreSql.READ, BACK_TO_OPERATION, RELEASE_OPERATION);
-
   private static final Statement READ_SCHEMA_MISSING = Statement.ofRows(select(SCHEMA_MISSING));
   private static final Script ROLLBACK_AND_CHECK_SCHEMA =
       Script.of(BACK_TO_OPERATION, RELEASE_OPERATION, READ_SCHEMA_MISSING);
@@ -172,8 +175,6 @@ final class HandoffExitSql {
 
   private static final Statement READ_VISIBILITY =
       Statement.ofRows(select(SEES_WORK, SEES_DISPATCH, SEES_PERMIT));
-  private static final Script READ_VISIBILITY_AND_ROLLBACK =
-      Script.of(BACK_TO_CALLBACK, READ_VISIBILITY, BACK_TO_OPERATION, RELEASE_OPERATION);
 
   private HandoffExitSql() {}
 
@@ -193,14 +194,17 @@ final class HandoffExitSql {
   }
 
   /**
-   * Checks the session, lease and deadline, then releases both savepoints. Locks remain held.
+   * Checks the session, lease and deadline, then releases the savepoints in a caller's transaction.
+   * Locks remain held.
    *
    * @param keep whether to keep the callback's writes
    * @throws SQLException SQLSTATE 22012 if a check fails; the savepoints then remain
    */
-  static Results check(SqlSession session, Binds binds, boolean keep) throws SQLException {
+  static Results check(SqlSession session, Binds binds, TransactionOwner owner, boolean keep)
+      throws SQLException {
+    Script withSavepoints = keep ? CHECK_AND_KEEP : CHECK_AND_UNDO;
     return new RoundTrip()
-        .add(keep ? CHECK_AND_KEEP : CHECK_AND_UNDO, binds)
+        .add(owner.needsSavepoints() ? withSavepoints : CHECK_ONLY, binds)
         .executePrepared(session, null);
   }
 
@@ -225,8 +229,10 @@ final class HandoffExitSql {
   }
 
   /** Rolls back the callback and returns whether the lease or the deadline expired. */
-  static Problem refuse(SqlSession session, Binds binds) throws SQLException {
-    Rows rows = send(session, REFUSE, binds).of(READ_TIME_REFUSAL);
+  static Problem refuse(SqlSession session, Binds binds, TransactionOwner owner)
+      throws SQLException {
+    Script script = owner.needsSavepoints() ? REFUSE : Script.of(READ_TIME_REFUSAL);
+    Rows rows = send(session, script, binds).of(READ_TIME_REFUSAL);
     return rows.isEmpty()
         ? Problem.LEASE_EXPIRED
         : Problem.valueOf(rows.single().get(TIME_REFUSAL));
@@ -250,9 +256,9 @@ final class HandoffExitSql {
         .get(IS_READ_ONLY);
   }
 
-  /** Rolls back the call and returns the store row, or null if there is none. */
-  static @Nullable StoreRecord rollbackAndReadStore(SqlSession session) throws SQLException {
-    return StoreSql.store(send(session, READ_STORE_AND_ROLLBACK, new Binds()).of(StoreSql.READ));
+  /** Returns the store row that failed the check, or null. The epoch lock is still held. */
+  static @Nullable StoreRecord readStore(SqlSession session) throws SQLException {
+    return StoreSql.store(send(session, Script.of(StoreSql.READ), new Binds()).of(StoreSql.READ));
   }
 
   /** Rolls back the call and returns whether the schema is missing. */
@@ -263,11 +269,10 @@ final class HandoffExitSql {
         .get(SCHEMA_MISSING);
   }
 
-  /** Rolls back the call and returns whether a row that could not be locked is visible. */
-  static boolean rollbackAndCheckVisible(SqlSession session, RowRefusal absent, Claim claim)
-      throws SQLException {
+  /** Returns whether a row that could not be locked is visible. */
+  static boolean isVisible(SqlSession session, RowRefusal absent, Claim claim) throws SQLException {
     Row seen =
-        send(session, READ_VISIBILITY_AND_ROLLBACK, HandoffRowsSql.keys(claim))
+        send(session, Script.of(READ_VISIBILITY), HandoffRowsSql.keys(claim))
             .of(READ_VISIBILITY)
             .single();
     return seen.get(

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -11,6 +12,7 @@ import static dev.handofffence.internal.sql.SessionSettings.setting;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
@@ -21,9 +23,10 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Statement;
 import java.util.UUID;
+import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -57,12 +60,23 @@ final class HandoffRowsSql {
           .and(PERMIT.WORK_ID.eq(WORK_ID))
           .and(PERMIT.LEASE_GENERATION.eq(LEASE_GENERATION));
 
-  /** The last transaction that locked the permit, as recorded in {@code xmax}. */
-  static final Field<Long> LAST_LOCKER =
-      field(name("durable", "permit", "xmax"), SQLDataType.OTHER)
-          .cast(SQLDataType.VARCHAR)
-          .cast(SQLDataType.BIGINT)
-          .as("last_locker");
+  static final Param<Long> HANDOFF_ID = param("handoff_id", SQLDataType.BIGINT);
+
+  static final Condition HANDOFF_KEY =
+      HandoffRecordSql.belongsTo(SCOPE_KEY, WORK_ID, LEASE_GENERATION);
+
+  /** Inserts the handoff record. It is rolled back unless the handoff is prepared. */
+  static final CommonTableExpression<?> RECORD =
+      name("recorded")
+          .as(
+              insertInto(
+                      HANDOFF,
+                      HANDOFF.SCOPE_KEY,
+                      HANDOFF.WORK_ID,
+                      HANDOFF.LEASE_GENERATION,
+                      HANDOFF.HANDOFF_ID)
+                  .select(select(SCOPE_KEY, WORK_ID, LEASE_GENERATION, HANDOFF_ID))
+                  .returning(inline(1)));
 
   /** The previous statement stored the epoch number in the marker setting. */
   private static final Field<Boolean> IS_USABLE =
@@ -110,17 +124,14 @@ final class HandoffRowsSql {
    * next subquery gets a null key and does not wait. Returns no row if the scope is missing or the
    * store does not match.
    */
-  static final Statement LOCK =
-      Statement.ofRows(
-          select(REFUSAL)
-              .from(
-                  SCOPE_ROW
-                      .leftJoin(lateral(WORK_ROW))
-                      .on(trueCondition())
-                      .leftJoin(lateral(DISPATCH_ROW))
-                      .on(trueCondition())
-                      .leftJoin(lateral(PERMIT_ROW))
-                      .on(trueCondition())));
+  static final Table<?> LOCKED_ROWS =
+      SCOPE_ROW
+          .leftJoin(lateral(WORK_ROW))
+          .on(trueCondition())
+          .leftJoin(lateral(DISPATCH_ROW))
+          .on(trueCondition())
+          .leftJoin(lateral(PERMIT_ROW))
+          .on(trueCondition());
 
   private HandoffRowsSql() {}
 
@@ -177,14 +188,10 @@ final class HandoffRowsSql {
   }
 
   static Binds keys(Claim claim) {
-    return keys(claim.scopeKey(), claim.workId(), claim.leaseGeneration());
-  }
-
-  static Binds keys(long scopeKey, UUID workId, int leaseGeneration) {
     return new Binds()
-        .set(SCOPE_KEY, scopeKey)
-        .set(WORK_ID, workId)
-        .set(LEASE_GENERATION, leaseGeneration);
+        .set(SCOPE_KEY, claim.scopeKey())
+        .set(WORK_ID, claim.workId())
+        .set(LEASE_GENERATION, claim.leaseGeneration());
   }
 
   static Binds bind(Claim claim) {

@@ -14,16 +14,10 @@ record HandoffSession(
     String user,
     String searchPath,
     String readOnly,
-    String synchronousCommit,
     long transactionId,
     boolean hasUnboundedTimeout) {
 
   boolean isReadOnly() {
     return readOnly.equals("on");
-  }
-
-  /** Whether a commit waits until it is durable. */
-  boolean commitsDurably() {
-    return !synchronousCommit.equals("off");
   }
 }

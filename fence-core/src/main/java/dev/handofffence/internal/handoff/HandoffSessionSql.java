@@ -38,8 +38,7 @@ final class HandoffSessionSql {
   private static final Field<String> USER_COLUMN = USER.as("role_name");
   private static final Field<String> SEARCH_PATH_COLUMN = SEARCH_PATH.as("path");
   private static final Field<String> READ_ONLY_COLUMN = READ_ONLY.as("read_only");
-  private static final Field<String> SYNCHRONOUS_COMMIT_COLUMN =
-      setting("synchronous_commit").as("synchronous");
+
   private static final Field<Long> TRANSACTION_ID_COLUMN = TRANSACTION_ID.as("transaction_id");
 
   /** The columns of a {@link HandoffSession}. */
@@ -50,7 +49,6 @@ final class HandoffSessionSql {
           USER_COLUMN,
           SEARCH_PATH_COLUMN,
           READ_ONLY_COLUMN,
-          SYNCHRONOUS_COMMIT_COLUMN,
           TRANSACTION_ID_COLUMN,
           HandoffTimeoutsSql.ANY_UNBOUNDED);
 
@@ -71,7 +69,6 @@ final class HandoffSessionSql {
         row.get(USER_COLUMN),
         row.get(SEARCH_PATH_COLUMN),
         row.get(READ_ONLY_COLUMN),
-        row.get(SYNCHRONOUS_COMMIT_COLUMN),
         row.get(TRANSACTION_ID_COLUMN),
         row.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
   }

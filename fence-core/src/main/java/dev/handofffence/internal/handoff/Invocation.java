@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,10 +31,12 @@ public final class Invocation {
   private final StoreIdentity store;
   private final FenceSettings settings;
   private final CommitVerifier verifier;
+  private final BooleanSupplier isCurrent;
   private final InvocationFence fence;
   private final AtomicBoolean inHandoff = new AtomicBoolean();
 
   private volatile boolean prepared;
+  private volatile boolean committed;
   private volatile boolean sent;
 
   private enum Phase {
@@ -42,7 +45,13 @@ public final class Invocation {
     ENDED
   }
 
-  Invocation(Claim claim, StoreIdentity store, FenceSettings settings, CommitVerifier verifier) {
+  Invocation(
+      Claim claim,
+      StoreIdentity store,
+      FenceSettings settings,
+      CommitVerifier verifier,
+      BooleanSupplier isCurrent) {
+    this.isCurrent = isCurrent;
     this.claim = Objects.requireNonNull(claim, "claim");
     this.store = Objects.requireNonNull(store, "store");
     this.settings = Objects.requireNonNull(settings, "settings");
@@ -89,9 +98,21 @@ public final class Invocation {
     return phase.get() == Phase.LIVE && (running == null || running == this);
   }
 
-  /** Returns whether a handoff was prepared, which a non-idempotent success requires. */
-  public boolean wasPrepared() {
-    return prepared;
+  /** Returns false if local state already rules out sending. */
+  boolean maySend() {
+    return isLive() && isCurrent.getAsBoolean();
+  }
+
+  /**
+   * Returns whether a handoff committed, which a non-idempotent success requires. Queries the store
+   * only if the executor did not verify the commit.
+   */
+  public boolean hasCommittedHandoff() {
+    return committed || (prepared && verifier.mayHaveCommitted(claim));
+  }
+
+  void committed() {
+    committed = true;
   }
 
   void prepared() {

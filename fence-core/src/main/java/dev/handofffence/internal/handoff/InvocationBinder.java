@@ -4,6 +4,7 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 /**
  * Creates invocations for the worker only (protocol section 6). The module system hides this class
@@ -48,10 +49,11 @@ public final class InvocationBinder {
   /**
    * Creates an inactive invocation. The first call opens a connection to discover the endpoints.
    *
+   * @param isCurrent whether the attempt is neither canceled nor, by the local clock, expired
    * @throws dev.handofffence.FenceException DUR103 if no connection is available
    */
-  public Invocation prepare(Claim claim) {
+  public Invocation prepare(Claim claim, BooleanSupplier isCurrent) {
     settings.endpoints().discover();
-    return new Invocation(claim, store, settings, verifier);
+    return new Invocation(claim, store, settings, verifier, isCurrent);
   }
 }

@@ -13,6 +13,7 @@ import dev.handofffence.internal.sql.StatementGuard;
 import dev.handofffence.internal.thread.QueryCanceler;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -21,7 +22,7 @@ import org.jooq.Configuration;
 /** The fence of one invocation. Allows one call at a time while the invocation is live. */
 final class InvocationFence implements HandoffFence {
 
-  final Invocation invocation;
+  private final Invocation invocation;
   private final AtomicBoolean busy = new AtomicBoolean();
   private final CallCount callCount = new CallCount();
 
@@ -48,7 +49,8 @@ final class InvocationFence implements HandoffFence {
   /**
    * Runs in a transaction that was begun for this call. The library's own transaction becomes READ
    * COMMITTED in the first round trip, and commits in the last if the callback returns true. If it
-   * has already executed a statement, it is treated as the caller's.
+   * has already executed a statement, it is treated as the caller's. The transaction must be rolled
+   * back unless the result is a prepared handoff.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,
@@ -85,7 +87,12 @@ final class InvocationFence implements HandoffFence {
       throw new IllegalArgumentException("handoff must be a result of HandoffFence.execute()");
     }
     if (!decision.isCommitted()) {
-      invocation.verifier().requireCommitted(decision.transactionId());
+      invocation.verifier().requireCommitted(invocation.claim(), decision);
+    }
+    invocation.committed();
+    if (!invocation.maySend()) {
+      throw new CancellationException(
+          "The handoff committed, but the attempt was canceled, timed out or lost its lease. Do not call the provider.");
     }
   }
 
@@ -118,18 +125,20 @@ final class InvocationFence implements HandoffFence {
       throws X {
     try (BorrowedConnection transaction = borrowed.get()) {
       check(transaction);
+      TransactionOwner actualOwner =
+          owner == TransactionOwner.LIBRARY && !transaction.isIdle()
+              ? TransactionOwner.CALLER
+              : owner;
       HandoffContext context =
           new HandoffContext(
               invocation,
               transaction,
-              owner == TransactionOwner.LIBRARY && !transaction.isIdle()
-                  ? TransactionOwner.CALLER
-                  : owner,
+              actualOwner,
               token,
               new StatementGuard(QueryCanceler.INSTANCE),
-              new Cleanup(transaction.session()),
+              new Cleanup(transaction.session(), actualOwner),
               callCount,
-              Long.toHexString(ThreadLocalRandom.current().nextLong()));
+              ThreadLocalRandom.current().nextLong());
       OperationResult<HandoffResult> result = new HandoffCall<>(context, callback).run();
       if (result.isSuccess() && result.orElseThrow().handoffPrepared()) {
         invocation.prepared();

@@ -1,113 +1,113 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
-import static org.jooq.impl.DSL.coalesce;
+import static dev.handofffence.generated.Tables.WORK;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.when;
 
-import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.store.TransactionId;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
-/** Queries the status of a transaction and the identity of the server. */
+/** Looks up a handoff record, and explains a missing one. */
 final class TransactionOutcomeSql {
-
   private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
   private static final Param<String> TRANSACTION_ID = param("transaction_id", SQLDataType.VARCHAR);
-  private static final Param<String> HANDOFF_ID = param("handoff_id", SQLDataType.VARCHAR);
 
-  private static final Field<Boolean> IN_RECOVERY =
-      SessionSettings.function("pg_is_in_recovery", SQLDataType.BOOLEAN).as("in_recovery");
+  private static final Field<String> STATUS =
+      field("pg_catalog.pg_xact_status({0}::text::xid8)", SQLDataType.VARCHAR, TRANSACTION_ID)
+          .as("status");
 
-  private static final Field<String> STATUS = status(TRANSACTION_ID).as("status");
-  private static final Field<String> HANDOFF_STATUS = status(HANDOFF_ID).as("handoff_status");
+  /**
+   * A commit is visible before it is replicated if its wait was canceled or the primary restarted.
+   * A row lock writes WAL, so this transaction waits until the standby has all earlier commits.
+   */
+  private static final Field<Integer> AWAIT_STANDBY =
+      when(
+              SessionSettings.setting("synchronous_standby_names").ne(inline("")),
+              field(selectOne().from(WORK).where(HandoffRowsSql.WORK_KEY).forKeyShare()))
+          .as("barrier");
 
-  /** -1 if the permit no longer exists. */
-  private static final Field<Long> LAST_LOCKER =
-      coalesce(
-              field(
-                  select(HandoffRowsSql.LAST_LOCKER).from(PERMIT).where(HandoffRowsSql.PERMIT_KEY)),
-              inline(-1L))
-          .as("last_locker");
+  private static final Statement PREAMBLE =
+      Statement.of(
+          select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES), StoreSql.flushesCommit(true))
+              .select(StoreSql.plansByKeys()));
 
-  private static final Statement READ_RECOVERY = Statement.ofRows(select(IN_RECOVERY));
-  private static final Statement READ_STATUS =
-      Statement.ofRows(select(STATUS, HANDOFF_STATUS, LAST_LOCKER));
+  private static final Statement READ_PERMIT =
+      Statement.ofRows(
+          select(PERMIT.STATE, AWAIT_STANDBY)
+              .from(HANDOFF, PERMIT)
+              .where(HandoffRowsSql.HANDOFF_KEY)
+              .and(HANDOFF.HANDOFF_ID.eq(HandoffRowsSql.HANDOFF_ID))
+              .and(HandoffRowsSql.PERMIT_KEY)
+              .and(StoreSql.epochNo().isNotNull()));
 
-  private static final Script IDENTIFY = Script.of(StoreSql.READ, READ_RECOVERY);
+  private static final Statement READ_RECORDS =
+      Statement.ofRows(
+          select(HANDOFF.HANDOFF_ID)
+              .from(HANDOFF)
+              .where(HandoffRowsSql.HANDOFF_KEY)
+              .limit(inline(1)));
 
-  private static final Script QUERY =
-      Script.of(
-          Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES))), READ_STATUS);
+  private static final Statement READ_STATUS = Statement.ofRows(select(STATUS));
+
+  private static final Script VERIFY = Script.of(PREAMBLE, READ_PERMIT);
 
   private TransactionOutcomeSql() {}
 
-  private static Field<String> status(Param<String> id) {
-    return field("pg_catalog.pg_xact_status({0}::text::xid8)", SQLDataType.VARCHAR, id);
-  }
-
   /**
-   * The query result.
-   *
-   * @param status the transaction's {@code pg_xact_status}, or null if unknown
-   * @param handoffStatus the status of the subtransaction that locked the permit
-   * @param lastLocker the permit's {@code xmax}, or -1 if unknown
+   * Returns the state of the claim's permit if the store matches and the handoff is durable. Fails
+   * with SQLSTATE 25006 on a standby.
    */
-  record ServerStatus(
-      @Nullable StoreRecord store,
-      boolean inRecovery,
-      @Nullable String status,
-      @Nullable String handoffStatus,
-      long lastLocker) {}
-
-  /** Takes one round trip. Fails with SQLSTATE 22023 if the server never assigned the id. */
-  static ServerStatus query(Connection connection, TransactionId transaction) throws SQLException {
-    long scopeKey = ScopeKey.of(transaction.scope());
-    Binds binds =
-        HandoffRowsSql.keys(scopeKey, transaction.workId(), transaction.leaseGeneration())
-            .set(SCOPES, "{" + scopeKey + "}")
-            .set(TRANSACTION_ID, Long.toUnsignedString(transaction.value()))
-            .set(HANDOFF_ID, Long.toUnsignedString(handoffId(transaction)));
-    Results rows =
-        new RoundTrip().add(IDENTIFY, new Binds()).add(QUERY, binds).send(connection, null);
-    Row result = rows.of(READ_STATUS).single();
-    return result(rows, result.get(STATUS), result.get(HANDOFF_STATUS), result.get(LAST_LOCKER));
+  static Optional<PermitState> verify(
+      Connection connection, StoreIdentity store, Claim claim, long handoffId) throws SQLException {
+    Binds binds = StoreSql.bind(bind(claim), store).set(HandoffRowsSql.HANDOFF_ID, handoffId);
+    return new RoundTrip()
+        .add(VERIFY, binds)
+        .executePrepared(connection)
+        .of(READ_PERMIT)
+        .optional()
+        .map(row -> row.get(PERMIT.STATE));
   }
 
-  /** Widens the 32-bit {@code xmax}. A subtransaction's id is always above its parent's. */
-  private static long handoffId(TransactionId transaction) {
-    return transaction.value() + ((transaction.lastLocker() - transaction.value()) & 0xFFFFFFFFL);
+  static boolean hasRecord(Connection connection, Claim claim) throws SQLException {
+    return !new RoundTrip()
+        .add(Script.of(PREAMBLE, READ_RECORDS), bind(claim))
+        .send(connection, null)
+        .of(READ_RECORDS)
+        .isEmpty();
   }
 
-  /** Queries only the identity of the server. */
-  static ServerStatus identify(Connection connection) throws SQLException {
-    return result(
-        new RoundTrip().add(IDENTIFY, new Binds()).send(connection, null), null, null, -1);
+  /** Returns {@code pg_xact_status}. Fails with SQLSTATE 22023 if the id was never assigned. */
+  static @Nullable String status(Connection connection, long transactionId) throws SQLException {
+    Binds binds = new Binds().set(TRANSACTION_ID, Long.toUnsignedString(transactionId));
+    return new RoundTrip()
+        .add(Script.of(READ_STATUS), binds)
+        .send(connection, null)
+        .of(READ_STATUS)
+        .single()
+        .get(STATUS);
   }
 
-  private static ServerStatus result(
-      Results rows, @Nullable String status, @Nullable String handoffStatus, long lastLocker) {
-    return new ServerStatus(
-        StoreSql.store(rows.of(StoreSql.READ)),
-        rows.of(READ_RECOVERY).single().get(IN_RECOVERY),
-        status,
-        handoffStatus,
-        lastLocker);
+  private static Binds bind(Claim claim) {
+    return HandoffRowsSql.keys(claim).set(SCOPES, HandoffEntrySql.scopes(claim));
   }
 }

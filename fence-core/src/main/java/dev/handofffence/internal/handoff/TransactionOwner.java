@@ -7,5 +7,13 @@ enum TransactionOwner {
   /** A framework does both, at the library's request. The handoff timeouts apply. */
   FRAMEWORK,
   /** The fence does both, within its two round trips. The handoff timeouts apply. */
-  LIBRARY
+  LIBRARY;
+
+  /**
+   * Whether the transaction has earlier state to protect. Otherwise it is rolled back as a whole
+   * unless the handoff is prepared.
+   */
+  boolean needsSavepoints() {
+    return this == CALLER;
+  }
 }

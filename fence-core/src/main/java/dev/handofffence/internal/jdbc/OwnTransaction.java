@@ -1,5 +1,6 @@
 package dev.handofffence.internal.jdbc;
 
+import dev.handofffence.internal.sql.Replication;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -22,7 +23,9 @@ public final class OwnTransaction {
     connection.setAutoCommit(false);
     try {
       T result = statements.apply(connection);
+      connection.clearWarnings();
       connection.commit();
+      Replication.requireConfirmed(connection.getWarnings());
       connection.setAutoCommit(true);
       return result;
     } catch (SQLException | RuntimeException | Error failure) {

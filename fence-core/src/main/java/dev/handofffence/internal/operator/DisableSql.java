@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
@@ -18,6 +19,7 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.generated.enums.SuspendReason;
+import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -35,8 +37,18 @@ final class DisableSql {
 
   private static final Field<Instant> NOW = SessionSettings.clock();
 
-  /** Waits up to {@link StoreSql#LOCK_TIMEOUT}. */
-  static final Script LOCK = Script.of(StoreSql.lockExclusively(CommandPreambleSql.SCOPE_KEY));
+  /**
+   * Waits up to {@link StoreSql#LOCK_TIMEOUT}. The row lock makes a repeated command wait for the
+   * synchronous standby.
+   */
+  static final Script LOCK =
+      Script.of(
+          StoreSql.lockExclusively(CommandPreambleSql.SCOPE_KEY),
+          Statement.of(
+              selectOne()
+                  .from(SCOPE)
+                  .where(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+                  .forKeyShare()));
 
   static final Field<Integer> SUSPENDED = count().as("suspended");
 
@@ -69,10 +81,15 @@ final class DisableSql {
     return Statement.ofRows(with(suspended, insertHistory).select(SUSPENDED).from(suspended));
   }
 
-  /** A leased job may already have called the provider, so it becomes ambiguous. */
+  /** A leased job becomes ambiguous if it may already have called the provider. */
   private static CommonTableExpression<?> suspend() {
     Condition isAmbiguous =
-        condition(DISPATCH.AMBIGUOUS).or(DISPATCH.STATE.eq(inline(DispatchState.leased)));
+        condition(DISPATCH.AMBIGUOUS)
+            .or(
+                DISPATCH
+                    .STATE
+                    .eq(inline(DispatchState.leased))
+                    .andNot(HandoffRecordSql.provesNoEffect(DISPATCH)));
     Condition isReconcilable =
         CONTRACT.PROVIDER_SAFETY.ne(inline(ProviderSafety.manual_resolution));
     return name("suspended")
@@ -99,7 +116,10 @@ final class DisableSql {
   private static Statement settlePermits() {
     return Statement.of(
         update(PERMIT)
-            .set(PERMIT.STATE, inline(PermitState.unresolved))
+            .set(
+                PERMIT.STATE,
+                when(condition(DISPATCH.AMBIGUOUS), inline(PermitState.unresolved))
+                    .otherwise(inline(PermitState.no_effect)))
             .set(PERMIT.SETTLED_AT, DISPATCH.DUE_AT)
             .set(PERMIT.CODE, CommandSql.KIND)
             .from(DISPATCH)

@@ -1,10 +1,14 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.min;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
@@ -16,6 +20,7 @@ import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkView;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,13 +38,27 @@ final class WorkDetailsSql {
 
   private static final int MAX_ROWS = 100;
 
+  private static final Field<Instant> HANDED_OFF_AT =
+      field(
+              select(min(HANDOFF.RECORDED_AT))
+                  .from(HANDOFF)
+                  .where(
+                      HandoffRecordSql.belongsTo(
+                          PERMIT.SCOPE_KEY, PERMIT.WORK_ID, PERMIT.LEASE_GENERATION)))
+          .as("handed_off_at");
+
   static final Statement PERMITS =
       Statement.ofRows(
           lastOf(
               PERMIT.SCOPE_KEY,
               PERMIT.WORK_ID,
               List.of(PERMIT.LEASE_GENERATION),
-              List.of(PERMIT.ATTEMPT, PERMIT.STATE, PERMIT.GRANTED_AT, PERMIT.SETTLED_AT)));
+              List.of(
+                  PERMIT.ATTEMPT,
+                  PERMIT.STATE,
+                  PERMIT.GRANTED_AT,
+                  HANDED_OFF_AT,
+                  PERMIT.SETTLED_AT)));
 
   static final Statement HISTORY =
       Statement.ofRows(
@@ -80,6 +99,7 @@ final class WorkDetailsSql {
         row.get(PERMIT.LEASE_GENERATION),
         PermitState.valueOf(row.get(PERMIT.STATE).name().toUpperCase(Locale.ROOT)),
         row.get(PERMIT.GRANTED_AT),
+        Optional.ofNullable(row.get(HANDED_OFF_AT)),
         Optional.ofNullable(row.get(PERMIT.SETTLED_AT)));
   }
 

@@ -440,6 +440,10 @@ final class EnqueueSql {
         .and(WORK.CONTRACT_NAME.eq(RequestTable.CONTRACT_NAME.field()))
         .orderBy(WORK.IDEMPOTENCY_KEY)
         .limit(inline(1))
+        // The job may be visible but not yet replicated. A row lock writes WAL, so that the commit
+        // waits for the synchronous standby. Only a deletion conflicts with this lock mode.
+        .forKeyShare()
+        .skipLocked()
         .asTable("existing");
   }
 }

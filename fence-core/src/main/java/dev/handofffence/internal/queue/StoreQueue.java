@@ -145,9 +145,10 @@ public final class StoreQueue implements WorkQueue {
         scope,
         connection -> {
           Optional<Work<P, R>> found = find(connection, contract, key);
-          if (found.isEmpty() || found.get().state().isTerminal()) {
+          if (found.isEmpty()) {
             return found;
           }
+          // A finished job is locked too, so that the commit waits for the synchronous standby.
           Cancellation.cancel(connection, context.store(), scope, found.get().id());
           return find(connection, contract, key);
         });

@@ -200,6 +200,7 @@ public final class RoundTrip {
   }
 
   private void readAll(PreparedStatement statement, List<Rows> results) throws SQLException {
+    Replication.requireConfirmed(statement.getWarnings());
     for (int i = 0; i < parts.size(); i++) {
       for (Statement sent : parts.get(i).script.statements()) {
         RowDecoder decoder = sent.rows();

@@ -30,6 +30,9 @@ public final class SqlFailure {
   /** The explanation and remedy for each SQLSTATE. */
   private static final Map<String, String> HINTS =
       Map.ofEntries(
+          entry(
+              Replication.COMMIT_UNKNOWN,
+              "the synchronous standby did not confirm the commit: repeat the operation"),
           entry("25006", "the server or the transaction is read-only: connect to the primary"),
           entry("25P02", "the transaction is already aborted: roll it back"),
           entry("28000", "the role does not exist, may not log in, or pg_hba.conf refuses it"),

@@ -138,9 +138,21 @@ public final class StoreSql {
         set("jit", "off"));
   }
 
-  /** Sets {@code synchronous_commit} for this transaction. */
+  /**
+   * Sets whether this transaction's commit is durable. A durable commit also enables the warning
+   * that {@link dev.handofffence.internal.sql.Replication} checks.
+   */
   public static Field<String> flushesCommit(boolean value) {
-    return set("synchronous_commit", value ? "on" : "off");
+    return value
+        ? raiseSynchronousCommit().concat(set("client_min_messages", "warning"))
+        : set("synchronous_commit", "off");
+  }
+
+  /** Raises {@code synchronous_commit} to at least {@code on} for this transaction. */
+  public static Field<String> raiseSynchronousCommit() {
+    Field<String> current = SessionSettings.setting("synchronous_commit");
+    return when(current.in(inline("on"), inline("remote_apply")), current)
+        .otherwise(set("synchronous_commit", "on"));
   }
 
   private static Field<String> set(String setting, String value) {

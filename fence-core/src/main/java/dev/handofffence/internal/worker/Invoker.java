@@ -70,7 +70,7 @@ final class Invoker {
     events.started(attempt);
     try {
       WorkExit<R> exit = call.invocation.run(() -> contract.executor().execute(call.work));
-      applyExit(attempt, contract.definition(), exit, call.invocation.wasPrepared());
+      applyExit(attempt, contract.definition(), exit, call.invocation);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       ambiguous(attempt, "executor_interrupted", e);
@@ -105,7 +105,7 @@ final class Invoker {
               terms.payloadFormat(),
               attempt.work().payload());
       failureCode = "executor_unavailable";
-      Invocation invocation = binder.prepare(attempt.claim());
+      Invocation invocation = binder.prepare(attempt.claim(), () -> isCurrent(attempt));
       return new Call<>(
           invocation, new RunningWork<>(attempt, payload, invocation, transactions, events));
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
@@ -124,6 +124,12 @@ final class Invoker {
       attempt.setOutcome(Exit.UNAVAILABLE, failureCode, null);
     }
     return null;
+  }
+
+  private static boolean isCurrent(Attempt attempt) {
+    return !attempt.token().isCancelled()
+        && !attempt.timeout().isCancelled()
+        && attempt.hasLease(System.nanoTime());
   }
 
   /** Whether the payload matches the fingerprint stored at enqueue time. */
@@ -152,10 +158,10 @@ final class Invoker {
       Attempt attempt,
       WorkContract<?, R> definition,
       @Nullable WorkExit<R> exit,
-      boolean wasPrepared) {
+      Invocation invocation) {
     if (exit instanceof WorkExit.Succeeded<R>
-        && !wasPrepared
-        && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT) {
+        && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT
+        && !invocation.hasCommittedHandoff()) {
       LOG.error(
           "Job {} of contract {}: {}",
           attempt.workId(),

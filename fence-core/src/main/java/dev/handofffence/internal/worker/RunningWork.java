@@ -22,7 +22,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   final Attempt attempt;
   private final P payload;
   private final Invocation invocation;
-  private final GuardedSend.Attempt sending;
+  final GuardedSend.Attempt sending;
 
   RunningWork(
       Attempt attempt,
@@ -41,7 +41,6 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             transactions,
             attempt.token(),
             attempt.timeout(),
-            () -> attempt.hasLease(System.nanoTime()),
             (code, elapsed) -> events.decided(attempt, code, elapsed));
   }
 

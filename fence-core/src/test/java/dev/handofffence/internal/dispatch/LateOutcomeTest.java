@@ -235,6 +235,7 @@ class LateOutcomeTest {
 
   /** Expires the lease without an outcome. */
   private void lose(Claim claim) throws SQLException {
+    store.recordHandoff(claim.workId());
     store.expireLease(claim.workId());
     worker.settleLost(List.of(claim));
     store.makeDue(claim.workId());

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -50,6 +53,7 @@ class OverdueTest {
     UUID work = store.write(Store.definition(safety).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker killed = new SteppedWorker(store)) {
       killed.claim(work);
+      store.recordHandoff(work);
     }
     assertThat(settleOverdue()).isEmpty();
     store.expireLease(work);
@@ -79,6 +83,33 @@ class OverdueTest {
     assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost_lease_count)"))
         .isEqualTo("3 100");
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
+  }
+
+  /** Its handoff could commit between the second statement's snapshot and its lock. */
+  @Test
+  void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {
+    UUID work = write();
+    Claim claim = worker.claim(work);
+    store.expireLease(work);
+    Binds binds =
+        SettleSql.LOST.rows.bind(PreambleSql.binds(store.identity(), claim.scopeKey()), overdue());
+
+    try (CallerSession recovery = CallerSession.open(store.database);
+        CallerSession handoff = CallerSession.open(store.database.superuser())) {
+      handoff.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
+      new RoundTrip()
+          .add(Script.of(PreambleSql.ENTER, SettleSql.LOCK_OVERDUE), binds)
+          .send(recovery.connection(), null);
+      handoff.commit();
+
+      assertThat(
+              new RoundTrip()
+                  .add(Script.of(SettleSql.OVERDUE), binds)
+                  .send(recovery.connection(), null)
+                  .of(SettleSql.OVERDUE))
+          .isEmpty();
+    }
+    assertThat(settleOverdue()).containsExactly(NextState.READY);
   }
 
   @Test
@@ -182,6 +213,7 @@ class OverdueTest {
   private void lose(UUID work) throws SQLException {
     store.makeDue(work);
     worker.claim(work);
+    store.recordHandoff(work);
     store.expireLease(work);
     settleOverdue();
   }

@@ -135,6 +135,7 @@ class TransitionTest {
   private static void finishBatch(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     if (exit == Exit.LOST) {
+      claims.forEach(claim -> store.recordHandoff(claim.workId()));
       claims.forEach(claim -> store.expireLease(claim.workId()));
       assertThat(worker.settleLost(claims)).doesNotContainNull();
       return;

@@ -97,6 +97,14 @@ class HandoffCommitTest {
     return proxy.count(exchange).roundTrips();
   }
 
+  /** Five statements before the callback and two after it, plus BEGIN and COMMIT. */
+  @Test
+  void handoff_executesNineStatements() throws SQLException {
+    long toConnect = proxy.count(() -> proxied().getConnection().close()).executes();
+
+    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - toConnect).isEqualTo(9);
+  }
+
   @Test
   void failedCommit_sendsNothing() {
     Attempted attempted =

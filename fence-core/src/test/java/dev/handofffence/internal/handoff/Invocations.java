@@ -1,6 +1,5 @@
 package dev.handofffence.internal.handoff;
 
-import dev.handofffence.HandoffFence;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.internal.dispatch.Claim;
@@ -30,11 +29,7 @@ public final class Invocations {
         SETTINGS.computeIfAbsent(
             database.name(), name -> FenceSettings.of(database.runtime(), Set.of()));
     settings.endpoints().discover();
-    return new Invocation(claim, store, settings, new CommitVerifier(database.runtime(), store));
-  }
-
-  /** Marks the invocation as prepared without calling the fence. */
-  public static void assumePrepared(HandoffFence fence) {
-    ((InvocationFence) fence).invocation.prepared();
+    return new Invocation(
+        claim, store, settings, new CommitVerifier(database.runtime(), store), () -> true);
   }
 }

@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.Problem;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.store.TransactionId;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,8 +36,10 @@ class UnknownTransactionTest {
 
   @Test
   void idFromTheFuture_isUnknown() {
-    TransactionId id = unknownTransaction(database.store(), (1L << 40) + 5_000);
-    assertThat(verifier.outcomeOf(id)).isEqualTo(TransactionOutcome.UNKNOWN);
+    assertThatThrownBy(() -> verifyUnknown(verifier))
+        .isInstanceOfSatisfying(
+            HandoffNotCommittedException.class,
+            e -> assertThat(e.outcome()).isEqualTo(TransactionOutcome.UNKNOWN));
   }
 
   @Test
@@ -51,18 +54,20 @@ class UnknownTransactionTest {
     try (DurableDatabase rotated = DurableDatabase.create()) {
       CommitVerifier before = new CommitVerifier(rotated.runtime(), rotated.store());
       rotated.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
-      assertThatThrownBy(() -> before.outcomeOf(unknownTransaction(rotated.store(), 1L << 40)))
+      assertThatThrownBy(() -> verifyUnknown(before))
           .isInstanceOfSatisfying(
               FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
     }
   }
 
-  static TransactionId unknownTransaction(StoreIdentity store, long value) {
-    return new TransactionId(store, value, "tenant-a", UUID.randomUUID(), 1, 1);
+  private static void verifyUnknown(CommitVerifier verifier) {
+    verifier.requireCommitted(
+        new Claim("tenant-a", 1, UUID.randomUUID(), 1, 1, UUID.randomUUID()),
+        new HandoffDecision(true, 1, (1L << 40) + 5_000, false));
   }
 
   private static void assertProblem(StoreIdentity store, Problem problem) {
-    assertThatThrownBy(() -> verifier.outcomeOf(unknownTransaction(store, 1)))
+    assertThatThrownBy(() -> verifyUnknown(new CommitVerifier(database.runtime(), store)))
         .isInstanceOfSatisfying(
             FenceException.class, e -> assertThat(e.problem()).isEqualTo(problem));
   }

@@ -75,7 +75,11 @@ enum Action {
         return "claim %d, attempt %d".formatted(t.generation, t.attempt);
       }
       case HAND_OFF -> {
-        return handOff(t);
+        String result = handOff(t);
+        if (result.equals(PREPARED)) {
+          t.ledger |= 1 << t.generation;
+        }
+        return result;
       }
       case REPORT_LATE -> {
         transitions.reportLate(t, t.lastPermit());

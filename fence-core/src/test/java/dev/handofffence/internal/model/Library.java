@@ -97,7 +97,7 @@ final class Library implements AutoCloseable {
   Subject copy(Subject original) {
     Subject copy = new Subject(newScope(), UUID.randomUUID());
     String sql = "";
-    for (String table : List.of("scope", "work", "dispatch", "permit")) {
+    for (String table : List.of("scope", "work", "dispatch", "permit", "handoff")) {
       sql +=
           """
           INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
@@ -193,7 +193,7 @@ final class Library implements AutoCloseable {
     return new Claim(work.scope, work.scopeKey(), work.id, generation, 1, owner);
   }
 
-  /** Calls the fence and rolls back. */
+  /** Calls the fence and commits. */
   private String handOff(Claim claim) throws Exception {
     Invocation invocation = Invocations.prepare(claim, store.identity(), store.database);
     runtime.setAutoCommit(false);
@@ -208,7 +208,7 @@ final class Library implements AutoCloseable {
           ? refused.problem().name().toLowerCase(Locale.ROOT)
           : Action.PREPARED;
     } finally {
-      runtime.rollback();
+      runtime.commit();
       runtime.setAutoCommit(true);
     }
   }

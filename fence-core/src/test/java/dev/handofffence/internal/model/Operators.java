@@ -53,7 +53,7 @@ final class Operators extends Steps {
         "cancels the job",
         (setup.has(Part.COMMANDS) || s.now.scopeDisabled)
             && transitions.mayCancel(s.now)
-            && !s.now.cancelRequested
+            && (!s.now.cancelRequested || (s.now.scopeDisabled && !s.now.ambiguous))
             && (lockRule || s.now.dispatch == Dispatch.READY),
         (n, self) -> {
           if (!lockRule) {

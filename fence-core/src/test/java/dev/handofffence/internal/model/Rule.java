@@ -48,7 +48,9 @@ enum Rule {
   HANDOFF_CHECKS_CLAIM("A handoff checks the exact claim on the locked row."),
   HANDOFF_CHECKS_CANCELLATION("A handoff checks the requested cancellation on the locked row."),
   HANDOFF_CHECKS_TIME("A handoff checks lease and deadline before the callback and after it."),
-  COMMIT_IS_PROVEN("A commit counts only while the permit names its transaction as last locker."),
+  COMMIT_IS_PROVEN("A commit counts only if its handoff record is visible."),
+  RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
+  IDEMPOTENT_NEEDS_NO_HANDOFF("A missing handoff record proves nothing for an idempotent job."),
 
   // Section 7: operator commands and reconciliation
   DECISION_NAMES_REVISION("A command names the epoch and the revision that it expects."),

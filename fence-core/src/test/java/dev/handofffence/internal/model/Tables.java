@@ -74,7 +74,10 @@ final class Tables {
   /** Indexed by lease generation; index 0 is unused. */
   final Permit[] permits;
 
-  /** The application's ledger: one bit for each generation whose handoff has committed. */
+  /**
+   * The handoff records and the application's ledger: one bit for each generation whose handoff has
+   * committed.
+   */
   int ledger;
 
   private final int claims;
@@ -107,6 +110,7 @@ final class Tables {
     copy.ambiguous = ambiguous;
     copy.leaseEnded = leaseEnded;
     copy.deadlinePassed = deadlinePassed;
+    copy.ledger = ledger;
     System.arraycopy(permits, 0, copy.permits, 0, permits.length);
     return copy;
   }
@@ -160,6 +164,11 @@ final class Tables {
         && !deadlinePassed;
   }
 
+  /** Whether the current claim has a committed handoff. */
+  boolean hasHandoff() {
+    return (ledger >> generation & 1) == 1;
+  }
+
   boolean isInLedger(Actor worker) {
     return (ledger >> worker.generation & 1) == 1;
   }
@@ -207,6 +216,6 @@ final class Tables {
   /** Returns a key that is equal for states with the same future behavior. */
   String situation() {
     String rows = toString().replaceFirst(" revision \\d+", "");
-    return rows + leaseEnded + deadlinePassed + scopeDisabled;
+    return rows + hasHandoff() + leaseEnded + deadlinePassed + scopeDisabled;
   }
 }

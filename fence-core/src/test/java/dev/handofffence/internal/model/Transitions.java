@@ -60,6 +60,9 @@ final class Transitions {
   void end(Tables t, Exit exit) {
     boolean isLate = t.deadlinePassed && has(Rule.SUCCESS_BEFORE_DEADLINE);
     Permit permit = exit == Exit.SUCCEEDED && isLate ? Permit.UNRESOLVED : exit.permit;
+    if (exit == Exit.LOST) {
+      permit = lostPermit(t);
+    }
     t.permits[t.generation] = permit;
     if (permit == Permit.APPLIED) {
       removeDispatch(t);
@@ -72,6 +75,14 @@ final class Transitions {
     t.declined = exit == Exit.UNAVAILABLE ? t.declined + 1 : 0;
     t.ambiguous = permit == Permit.UNRESOLVED || (t.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
     follow(t, exit != Exit.NO_EFFECT);
+  }
+
+  /** Returns the permit state of a claim that ends without an outcome. */
+  private Permit lostPermit(Tables t) {
+    boolean isRecorded = t.hasHandoff() && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
+    boolean needsNoHandoff =
+        contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
+    return isRecorded || needsNoHandoff || isAmbiguous(t) ? Permit.UNRESOLVED : Permit.NO_EFFECT;
   }
 
   /** Returns whether the job needs recovery by a worker. */
@@ -114,8 +125,8 @@ final class Transitions {
   void disableScope(Tables t) {
     t.scopeDisabled = true;
     if (t.dispatch == LEASED) {
-      t.permits[t.generation] = Permit.UNRESOLVED;
-      t.ambiguous = true;
+      t.permits[t.generation] = lostPermit(t);
+      t.ambiguous = t.permits[t.generation] == Permit.UNRESOLVED;
     }
     if ((t.dispatch == READY || t.dispatch == LEASED) && has(Rule.DISABLING_SUSPENDS)) {
       writeDispatch(t, SUSPENDED, Reason.SCOPE_DISABLED);

@@ -46,6 +46,9 @@ final class Workers extends Steps {
           n.expect(!n.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
           n.expect(!n.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
           transitions.claim(n.now);
+          if (!setup.has(Part.FENCE) && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
+            n.now.ledger |= 1 << n.now.generation; // the handoff is not a separate step
+          }
         },
         (n, self) -> {
           int given = 1 << n.now.generation;

@@ -64,6 +64,7 @@ final class World extends Steps {
           "the store is restored to when the first claim was lost",
           t -> {
             transitions.claim(t);
+            t.ledger |= 1 << t.generation;
             transitions.end(t, Exit.LOST);
           });
     }

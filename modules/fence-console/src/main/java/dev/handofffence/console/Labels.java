@@ -142,6 +142,7 @@ final class Labels {
     return switch (event) {
       case "enqueued" -> "Enqueued";
       case "claimed" -> "Attempt started";
+      case "handed_off" -> "Handoff committed";
       case "succeeded", "applied" -> "The effect happened";
       case "no_effect" -> "Attempt finished without an effect";
       case "unresolved" -> "Attempt finished with an ambiguous outcome";

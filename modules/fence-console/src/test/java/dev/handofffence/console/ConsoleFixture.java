@@ -212,10 +212,16 @@ final class ConsoleFixture implements AutoCloseable {
     String shift = " - interval '" + time.toSeconds() + " seconds'";
     Map<String, List<String>> moments =
         Map.of(
-            "work", List.of("enqueued_at", "finished_at"),
-            "dispatch", List.of("due_at"),
-            "permit", List.of("granted_at", "settled_at"),
-            "work_event", List.of("recorded_at"));
+            "work",
+            List.of("enqueued_at", "finished_at"),
+            "dispatch",
+            List.of("due_at"),
+            "handoff",
+            List.of("recorded_at"),
+            "permit",
+            List.of("granted_at", "settled_at"),
+            "work_event",
+            List.of("recorded_at"));
     StringBuilder update = new StringBuilder("SET session_replication_role = replica;");
     moments.forEach(
         (table, columns) ->

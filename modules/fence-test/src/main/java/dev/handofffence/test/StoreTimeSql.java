@@ -119,6 +119,7 @@ final class StoreTimeSql {
     tx.execute("delete from durable.dispatch");
     tx.execute(
         "delete from durable.completion_event"); // includes rows created by the previous delete
+    tx.execute("delete from durable.handoff");
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.work");

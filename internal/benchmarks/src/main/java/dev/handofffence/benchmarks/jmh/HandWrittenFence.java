@@ -74,8 +74,9 @@ final class HandWrittenFence implements AutoCloseable {
 
   private static final String MARK =
       """
-      SELECT xmax::text::bigint, set_config('durable.handoff', :mark, true) FROM durable.permit
-      WHERE scope_key = :scope AND work_id = :work AND lease_generation = :lease
+      WITH recorded AS (INSERT INTO durable.handoff (scope_key, work_id, lease_generation, handoff_id)
+        VALUES (:scope, :work, :lease, hashtextextended(:mark, 0)))
+      SELECT set_config('durable.handoff', :mark, true)
       """;
 
   private static final String ENTER =

@@ -1,0 +1,56 @@
+package dev.handofffence.internal.dispatch;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.STORE;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectCount;
+
+import dev.handofffence.generated.enums.ProviderSafety;
+import dev.handofffence.generated.tables.Dispatch;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+
+/** Reads the record of committed handoffs (protocol section 4). */
+public final class HandoffRecordSql {
+  private HandoffRecordSql() {}
+
+  /** Matches the handoff records of a claim. */
+  public static Condition belongsTo(
+      Field<Long> scopeKey, Field<UUID> workId, Field<Integer> generation) {
+    return HANDOFF
+        .SCOPE_KEY
+        .eq(scopeKey)
+        .and(HANDOFF.WORK_ID.eq(workId))
+        .and(HANDOFF.LEASE_GENERATION.eq(generation));
+  }
+
+  /**
+   * Whether the claim of a dispatch row has sent nothing. An <em>earlier statement</em> must have
+   * locked the job or its scope; otherwise a handoff could commit after this statement's snapshot.
+   *
+   * <p>An idempotent job may send without a handoff. A job that is ambiguous or belongs to an older
+   * epoch may have lost its record in a failover or restore.
+   */
+  public static Condition provesNoEffect(Dispatch row) {
+    // Scalar subqueries are always key lookups. EXISTS can become a hashed scan of the whole table.
+    Field<ProviderSafety> safety =
+        field(
+            select(CONTRACT.PROVIDER_SAFETY)
+                .from(CONTRACT)
+                .where(CONTRACT.CONTRACT_KEY.eq(row.CONTRACT_KEY)));
+    Field<Integer> handoffs =
+        field(
+            selectCount()
+                .from(HANDOFF)
+                .where(belongsTo(row.SCOPE_KEY, row.WORK_ID, row.LEASE_GENERATION)));
+    return safety
+        .ne(inline(ProviderSafety.idempotent))
+        .andNot(row.AMBIGUOUS)
+        .and(row.EPOCH_NO.eq(select(STORE.EPOCH_NO).from(STORE)))
+        .and(handoffs.eq(inline(0)));
+  }
+}

@@ -1,0 +1,30 @@
+package dev.handofffence.internal.handoff;
+
+import dev.handofffence.HandoffResult;
+import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import java.io.Serial;
+import org.jspecify.annotations.Nullable;
+
+/** Rolls back the transaction of a denied or refused handoff, so that no commit listener runs. */
+final class NotPreparedException extends RuntimeException {
+  @Serial private static final long serialVersionUID = 1L;
+
+  /** The fence's refusal, or null if the callback denied the handoff. */
+  final @Nullable Problem refusal;
+
+  private NotPreparedException(@Nullable Problem refusal) {
+    super("The handoff was not prepared", null, true, false);
+    this.refusal = refusal;
+  }
+
+  static HandoffResult requirePrepared(OperationResult<HandoffResult> result) {
+    if (result instanceof OperationResult.Failure<HandoffResult> refused) {
+      throw new NotPreparedException(refused.problem());
+    }
+    if (!result.orElseThrow().handoffPrepared()) {
+      throw new NotPreparedException(null);
+    }
+    return result.orElseThrow();
+  }
+}

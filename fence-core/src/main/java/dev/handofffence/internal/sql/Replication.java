@@ -1,0 +1,31 @@
+package dev.handofffence.internal.sql;
+
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLWarning;
+
+/**
+ * Detects a commit whose wait for a synchronous standby was canceled (protocol section 3).
+ * PostgreSQL reports it as a success with a warning, although a failover would lose it.
+ */
+public final class Replication {
+  /** The SQLSTATE transaction_resolution_unknown, which is handled like a lost response. */
+  static final String COMMIT_UNKNOWN = "08007";
+
+  /** The warning's SQLSTATE is generic and its text is localized, so its source identifies it. */
+  private static final String WAIT_ROUTINE = "SyncRepWaitForLSN";
+
+  private Replication() {}
+
+  /** Throws SQLSTATE 08007 if the warnings of a commit report a canceled wait. */
+  public static void requireConfirmed(@Nullable SQLWarning warnings) throws SQLException {
+    for (SQLWarning warning = warnings; warning != null; warning = warning.getNextWarning()) {
+      if (warning instanceof PSQLWarning server
+          && WAIT_ROUTINE.equals(server.getServerErrorMessage().getRoutine())) {
+        throw new SQLException(
+            "The synchronous standby did not confirm the commit", COMMIT_UNKNOWN, warning);
+      }
+    }
+  }
+}
