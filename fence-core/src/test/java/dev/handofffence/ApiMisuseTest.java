@@ -102,7 +102,7 @@ class ApiMisuseTest {
 
   @Test
   void decoratedQueue_canRunWorker() {
-    WorkQueue delegate = application.queue();
+    WorkQueue delegate = application.store.queue();
     WorkQueue decorated =
         (WorkQueue)
             Proxy.newProxyInstance(

@@ -144,7 +144,7 @@ class HandoffExitsTest {
     UUID work =
         attemptUntil(
             stop,
-            application.queue(),
+            application.store.queue(),
             given ->
                 given
                     .handOff(
@@ -312,7 +312,7 @@ class HandoffExitsTest {
         Background.start(
             () ->
                 application.attempt(
-                    application.queue(),
+                    application.store.queue(),
                     contract,
                     work -> {
                       work.cancellation()

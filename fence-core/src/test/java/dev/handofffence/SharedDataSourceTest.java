@@ -13,7 +13,6 @@ import dev.handofffence.fixture.EnqueueFixture;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
-import java.util.List;
 import javax.sql.DataSource;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -104,10 +103,8 @@ class SharedDataSourceTest {
   @Test
   void workerOnAScopedQueue_isRejected() {
     WorkQueue queue = WorkQueue.of(database.runtime());
-    for (String scope : List.of("canary", "default")) {
-      assertThatThrownBy(() -> Worker.builder(queue.scope(scope)))
-          .hasMessageContainingAll("DUR100", "all scopes", "one store per database");
-    }
+    assertThatThrownBy(() -> Worker.builder(queue.scope("canary")))
+        .hasMessageContainingAll("DUR100", "all scopes", "one store per database");
   }
 
   @Test

@@ -7,7 +7,6 @@ import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
-import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Objects;
@@ -157,10 +156,7 @@ class StoppedSendTest {
           }
         };
     WorkQueue queue =
-        WorkQueue.builder(application.store.database.runtime())
-            .listener(listener)
-            .build()
-            .scope(Store.SCOPE);
+        WorkQueue.builder(application.store.database.runtime()).listener(listener).build();
     return application.worker(queue, new Executor<>(ONE_ATTEMPT, body));
   }
 }

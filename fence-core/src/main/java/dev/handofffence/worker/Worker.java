@@ -29,8 +29,8 @@ public interface Worker extends AutoCloseable {
    *
    * @param queue the queue whose jobs the worker runs, in all scopes
    * @return a new builder
-   * @throws dev.handofffence.FenceException DUR100 if the queue is a view returned by {@link
-   *     WorkQueue#scope}
+   * @throws dev.handofffence.FenceException DUR100 if the queue has a scope other than {@code
+   *     default}
    */
   static Builder builder(WorkQueue queue) {
     return new WorkerBuilder(queue);

@@ -24,24 +24,23 @@ public final class StoreQueue implements WorkQueue {
 
   private final QueueContext context;
   private final String scope;
-  private final boolean scoped;
+
   private final QueueTransactions transactions;
 
   StoreQueue(QueueContext context) {
-    this(context, DEFAULT_SCOPE, false, new QueueTransactions(context));
+    this(context, DEFAULT_SCOPE, new QueueTransactions(context));
   }
 
-  private StoreQueue(
-      QueueContext context, String scope, boolean scoped, QueueTransactions transactions) {
+  private StoreQueue(QueueContext context, String scope, QueueTransactions transactions) {
     this.context = context;
     this.scope = scope;
-    this.scoped = scoped;
+
     this.transactions = transactions;
   }
 
-  /** Returns whether this view was derived with {@link #scope}. */
+  /** Returns whether this view is for a scope other than the default. */
   public boolean isScoped() {
-    return scoped;
+    return !scope.equals(DEFAULT_SCOPE);
   }
 
   @Override
@@ -55,17 +54,17 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public WorkQueue in(Configuration tx) {
-    return new StoreQueue(context, scope, scoped, transactions.in(tx));
+    return new StoreQueue(context, scope, transactions.in(tx));
   }
 
   @Override
   public WorkQueue in(Connection tx) {
-    return new StoreQueue(context, scope, scoped, transactions.in(tx));
+    return new StoreQueue(context, scope, transactions.in(tx));
   }
 
   @Override
   public WorkQueue scope(String name) {
-    return new StoreQueue(context, Identifiers.check("scope", name), true, transactions);
+    return new StoreQueue(context, Identifiers.check("scope", name), transactions);
   }
 
   @Override

@@ -47,7 +47,7 @@ public final class WorkerBuilder implements Worker.Builder {
     }
     if (ours.isScoped()) {
       throw Arguments.invalid(
-          "queue must not be a view returned by scope(), because a worker runs the jobs of all"
+          "queue must have the default scope, because a worker runs the jobs of all"
               + " scopes. There is one store per database; give separate deployments separate databases");
     }
     this.queueContext = ours.context();

@@ -4,16 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import dev.handofffence.spring.SmallContext.OneDatabase;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.SQLDialect;
@@ -213,6 +220,57 @@ class TransactionPhasesTest {
     assertThat(state("mine")).isPresent();
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void deniedOrRefusedHandoff_firesNoCommitListener(Setup setup) {
+    this.setup = setup;
+    var contract =
+        WorkContract.of(
+            "charge-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    List<String> events = new CopyOnWriteArrayList<>();
+    var executor =
+        new Ping() {
+          @Override
+          public WorkContract<String, String> contract() {
+            return contract;
+          }
+
+          @Override
+          public WorkExit<String> execute(WorkContext<String, String> work) {
+            String decision = work.payload();
+            return work.handOff(
+                    tx -> {
+                      TransactionSynchronizationManager.registerSynchronization(
+                          recordTo(events, decision));
+                      if (decision.equals("refused")) {
+                        DATABASE.execute(
+                            "update durable.dispatch set lease_expires_at = now() where state = 'leased'");
+                      }
+                      return !decision.equals("denied");
+                    })
+                .ifDenied(WorkExit.failedWithoutEffect("denied"))
+                .thenSend(
+                    key -> {
+                      events.add(decision + " sent");
+                      return "sent";
+                    });
+          }
+        };
+    for (String decision : List.of("approved", "denied", "refused")) {
+      queue().enqueueAndCommit(contract.request(decision, decision));
+      Worker.builder(context().getBean(WorkQueue.class))
+          .register(executor)
+          .runOnce(1, Duration.ofMinutes(5));
+    }
+    assertThat(events)
+        .containsExactly(
+            "approved committing",
+            "approved committed",
+            "approved sent",
+            "denied rolled back",
+            "refused rolled back");
+  }
+
   @Test
   void managerThatIsNotABean_isRejected() {
     new TransactionTemplate(new JdbcTransactionManager(source()))
@@ -220,6 +278,20 @@ class TransactionPhasesTest {
             status ->
                 assertThatThrownBy(() -> queue().cancel(Ping.CONTRACT, "k"))
                     .hasMessageContainingAll("DUR101", "bean"));
+  }
+
+  private static TransactionSynchronization recordTo(List<String> events, String name) {
+    return new TransactionSynchronization() {
+      @Override
+      public void beforeCommit(boolean readOnly) {
+        events.add(name + " committing");
+      }
+
+      @Override
+      public void afterCompletion(int status) {
+        events.add(name + (status == STATUS_COMMITTED ? " committed" : " rolled back"));
+      }
+    };
   }
 
   /** Spring swallows failures after completion, so {@link #assertWritten} checks the last steps. */

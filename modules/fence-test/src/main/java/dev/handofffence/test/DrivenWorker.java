@@ -155,7 +155,7 @@ final class DrivenWorker implements TestWorker {
   private Worker.Builder worker(int depth) {
     while (workers.size() <= depth) {
       workers.add(
-          Worker.builder(queue)
+          Worker.builder(queue.scope("default"))
               .dispatcher(dispatcher)
               .concurrency(concurrency)
               .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));
