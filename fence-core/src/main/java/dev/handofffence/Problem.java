@@ -232,7 +232,7 @@ public enum Problem {
       "DUR403",
       "The durable schema or its privileges are inconsistent.",
       "A role lacks privileges, the runtime and dispatcher data sources are swapped, the "
-          + "store row is missing, or the schema was modified manually.",
+          + "store is a partial copy, or the schema was modified manually.",
       "Run `fence doctor` and check the role of each data source. Call WorkStore.deploy() to "
           + "restore privileges, and revert any manual schema changes."),
   /** DUR404: The worker is not making progress. */

@@ -154,6 +154,9 @@ public interface WorkStore {
    * Checks the schema version, tables, triggers and row-level security. If the store uses
    * restricted roles, also checks that they have the privileges they need.
    *
+   * <p>Also reads all jobs to detect a partial copy, so the time grows with the size of the store.
+   * Connect as the owner, runtime or operator role.
+   *
    * @return the problems found; empty if there are none
    */
   List<Finding> check();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /** The implementation of {@link WorkStore}. */
@@ -78,8 +79,12 @@ public final class DefaultWorkStore implements WorkStore {
     return schema.isEmpty()
         ? OwnerConnection.with(
             dataSource,
-            "Checking privileges",
-            connection -> RoleInspection.missingGrants(connection, roles.isPresent()))
+            "Checking the store",
+            connection ->
+                Stream.concat(
+                        RoleInspection.missingGrants(connection, roles.isPresent()).stream(),
+                        IntegritySql.findings(connection).stream())
+                    .toList())
         : schema;
   }
 

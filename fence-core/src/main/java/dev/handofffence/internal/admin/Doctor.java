@@ -72,6 +72,8 @@ final class Doctor {
           dataSource,
           "Diagnosing the store",
           connection -> {
+            runIfPermitted(connection, c -> findings.addAll(IntegritySql.findings(c)));
+            runIfPermitted(connection, this::lockHolders);
             runIfPermitted(connection, this::roles);
             runIfPermitted(connection, this::epoch);
             return connection;
@@ -133,6 +135,18 @@ final class Doctor {
           "The transaction of %s has been open for %d s: it can block rotations, migrations and vacuum."
               .formatted(row.get(DoctorSql.NAME), row.get(DoctorSql.SECONDS)),
           "Finish it in the application, or use pg_terminate_backend or ROLLBACK PREPARED.");
+    }
+  }
+
+  private void lockHolders(Connection connection) throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.FOREIGN_LOCKS)) {
+      long pid = row.get(DoctorSql.NUMBER);
+      add(
+          "Session %d of %s holds %s and can block the queue."
+              .formatted(pid, row.get(DoctorSql.ROLE), row.get(DoctorSql.NAME)),
+          "SELECT pg_terminate_backend("
+              + pid
+              + "); Any role that can connect can take an advisory lock, so REVOKE CONNECT on the database from PUBLIC and grant it only to trusted roles.");
     }
   }
 

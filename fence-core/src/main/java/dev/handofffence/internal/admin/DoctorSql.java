@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreSql;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.DSL;
@@ -98,6 +99,32 @@ final class DoctorSql {
                       """,
                   MAX_AGE_SECONDS)
               .coerce(NAME, SECONDS));
+
+  /**
+   * Epoch and scope locks that are held outside a transaction, or by a role without access to the
+   * schema.
+   */
+  static final Statement FOREIGN_LOCKS =
+      Statement.ofRows(
+          resultQuery(
+                  """
+                  select distinct a.pid::bigint as number, a.usename::text as role_name,
+                    coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
+                  from pg_catalog.pg_locks l
+                    join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
+                    cross join lateral (select (l.classid::bigint << 32) | l.objid::bigint) as k (key)
+                    left join durable.all_scopes s on s.scope_key = k.key
+                  where l.locktype = 'advisory' and l.objsubid = 1 and l.granted
+                    and (k.key = {0} or s.scope_key is not null)
+                    and (a.state = 'idle' and a.state_change < now() - interval '1 second' and l.virtualtransaction like '%/0'
+                      or not exists (select from pg_catalog.pg_roles r
+                                     where pg_catalog.pg_has_role(a.usesysid, r.oid, 'MEMBER')
+                                       and pg_catalog.has_schema_privilege(r.oid, 'durable', 'USAGE')))
+                  order by 1, 3
+                  limit 10
+                  """,
+                  DSL.inline(StoreSql.EPOCH_LOCK_KEY))
+              .coerce(NUMBER, ROLE, NAME));
 
   /** Server settings that risk lost commits or unbounded table growth. */
   static final Statement SERVER =

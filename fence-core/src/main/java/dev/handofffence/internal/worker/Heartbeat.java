@@ -1,7 +1,10 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.Problem;
+import dev.handofffence.internal.admin.IntegritySql;
 import dev.handofffence.internal.admin.RoleInspection;
 import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -29,6 +32,8 @@ final class Heartbeat {
 
   private static final Duration DEREGISTER_TIMEOUT = Duration.ofSeconds(1);
 
+  private static final Duration INTEGRITY_CHECK_INTERVAL = Duration.ofMinutes(1);
+
   private static final Set<String> BYPASS_ATTRIBUTES = Set.of("SUPERUSER", "BYPASSRLS");
 
   private final StoreIdentity store;
@@ -52,6 +57,7 @@ final class Heartbeat {
   private long lastHeartbeatAt = System.nanoTime();
 
   private boolean roleChecked;
+  private long nextIntegrityCheckAt = System.nanoTime();
 
   /**
    * Creates a heartbeat without starting it.
@@ -119,6 +125,7 @@ final class Heartbeat {
                 WorkerSql.sendHeartbeat(
                     c, store, self, notify, isNotified, config.useNotifications()));
     StoreCheck.require(result.store(), store);
+    checkIntegrity();
 
     nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
     boolean wasNotified = isNotified && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
@@ -131,6 +138,17 @@ final class Heartbeat {
     warnIfPrivileged();
     if (changed) {
       onWake.run(); // jobs enqueued before this heartbeat sent no notification
+    }
+  }
+
+  /** To a poll, a hidden or partly copied queue looks like an empty one. */
+  private void checkIntegrity() throws SQLException {
+    if (nextIntegrityCheckAt - System.nanoTime() <= 0) {
+      List<String> problems = connection.inOneRoundTrip(IntegritySql::sample);
+      if (!problems.isEmpty()) {
+        throw new UnusableStoreException(Problem.SCHEMA_INCONSISTENT, String.join("; ", problems));
+      }
+      nextIntegrityCheckAt = System.nanoTime() + INTEGRITY_CHECK_INTERVAL.toNanos();
     }
   }
 

@@ -26,7 +26,7 @@ final class StoreTimeSql {
 
   private StoreTimeSql() {}
 
-  /** Row-level security also applies to the owner, so the transaction must list its scopes. */
+  /** Lists all scopes for row-level security, in case the role is not the owner. */
   static void showAllScopes(DSLContext tx) {
     show(tx, allScopes(tx));
   }

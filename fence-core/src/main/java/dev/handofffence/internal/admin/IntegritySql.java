@@ -1,0 +1,58 @@
+package dev.handofffence.internal.admin;
+
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.generated.Routines;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.store.WorkStore.Finding;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** Finds partial copies, and schema changes that hide the queue from workers. */
+public final class IntegritySql {
+  private static final String FIX =
+      "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/backups.md describes.";
+  private static final Param<Boolean> FULL_SCAN = param("full_scan", SQLDataType.BOOLEAN);
+  private static final Field<String[]> PROBLEMS =
+      Routines.integrityProblems(FULL_SCAN).as("problems");
+  private static final Statement CHECK = Statement.ofRows(select(PROBLEMS));
+
+  /** A full scan can outlast the timeout that suits a role's handoffs. */
+  private static final Statement NO_TIMEOUT =
+      Statement.of(
+          select(SessionSettings.setLocally("statement_timeout", inline("0"))).where(FULL_SCAN));
+
+  private IntegritySql() {}
+
+  /** Checks the catalog and a sample of the unfinished jobs. */
+  public static List<String> sample(Connection connection) throws SQLException {
+    return problems(connection, false);
+  }
+
+  /** Checks the catalog and all jobs. */
+  static List<Finding> findings(Connection connection) throws SQLException {
+    return problems(connection, true).stream().map(problem -> new Finding(problem, FIX)).toList();
+  }
+
+  private static List<String> problems(Connection connection, boolean fullScan)
+      throws SQLException {
+    Binds binds = new Binds().set(FULL_SCAN, fullScan);
+    return List.of(
+        new RoundTrip()
+            .add(Script.of(NO_TIMEOUT, CHECK), binds)
+            .send(connection, null)
+            .of(CHECK)
+            .single()
+            .get(PROBLEMS));
+  }
+}
