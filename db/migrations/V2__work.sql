@@ -199,6 +199,7 @@ CREATE TABLE durable.dispatch
     state                durable.dispatch_state NOT NULL DEFAULT 'ready',
     reason               durable.suspend_reason,
     ambiguous            boolean     NOT NULL DEFAULT false,
+    probe                boolean     NOT NULL DEFAULT false,
     notify_on_completion boolean     NOT NULL DEFAULT false,
     work_id              uuid        NOT NULL,
     lease_owner          uuid,
@@ -220,6 +221,7 @@ COMMENT ON COLUMN durable.dispatch.attempt IS 'The number of attempts that count
 COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
     'Leases that expired without an outcome. The first 100 do not count as attempts.';
 COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures to decode the payload or create the executor.';
+COMMENT ON COLUMN durable.dispatch.probe IS 'The last claim tests a half-open circuit, so its failure uses no attempt.';
 COMMENT ON COLUMN durable.dispatch.rank IS
     '9 minus the priority. The lowest rank runs first, so all index columns are ascending.';
 COMMENT ON COLUMN durable.dispatch.ambiguous IS
@@ -227,8 +229,8 @@ COMMENT ON COLUMN durable.dispatch.ambiguous IS
 
 -- Orders each partition (epoch, contract, scope and rank) by due time.
 CREATE INDEX dispatch_ready_idx ON durable.dispatch (epoch_no, contract_key, scope_key, rank, due_at) WHERE state = 'ready';
--- Indexes the owner rather than the expiry time, so that lease renewals update no index.
-CREATE INDEX dispatch_leased_idx ON durable.dispatch (lease_owner) WHERE state = 'leased';
+-- Counts the leases of a provider. It omits the expiry time, so that lease renewals update no index.
+CREATE INDEX dispatch_leased_idx ON durable.dispatch (contract_key) WHERE state = 'leased';
 -- Finds ready jobs whose deadline passed before they were claimed.
 CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline_at, repeat_until))
     WHERE state = 'ready' AND least(deadline_at, repeat_until) IS NOT NULL;

@@ -12,6 +12,22 @@ groups:
         annotations:
           summary: "{{ $value }} {{ $labels.contract }} jobs are retrying after {{ $labels.code }}"
           description: "The provider is failing or unreachable. Jobs retry automatically; after recovery, run fence retry to skip the backoff."
+      - alert: FenceCircuitOpen
+        expr: max by (provider) (fence_provider_blocked{reason="circuit_open"}) > 0
+        for: 1m
+        labels:
+          severity: page
+        annotations:
+          summary: "The circuit breaker of {{ $labels.provider }} is open"
+          description: "Jobs wait until a probe succeeds. Run fence flow status for details."
+      - alert: FencePaused
+        expr: max by (target) (fence_pauses) > 0
+        for: 4h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Paused for four hours: {{ $labels.target }}"
+          description: "Run fence flow status for the reason, and fence flow resume to end the pause."
       - alert: FenceWorkOverdue
         expr: max by (contract) (fence_queue_lag_seconds) > 300
         for: 1m
@@ -19,7 +35,7 @@ groups:
           severity: page
         annotations:
           summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
-          description: "There are too few workers, or none has an executor for this contract."
+          description: "Workers are too few or lack an executor for this contract, or a pause or limit applies (fence flow status)."
       - alert: FenceWorkSuspended
         expr: max by (contract, code) (fence_work_suspended) > 0
         for: 10m

@@ -202,6 +202,13 @@ public enum Problem {
       "Check the outcome with the provider and resolve the job. If the effect was not applied, "
           + "the job can run again."),
 
+  /** DUR145: The provider or contract does not exist. */
+  FLOW_TARGET_NOT_FOUND(
+      "DUR145",
+      "The provider or contract does not exist.",
+      "No worker has declared this name, and no job has been enqueued with it.",
+      "Check the spelling with `fence flow status` or `fence stats`."),
+
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",

@@ -51,7 +51,8 @@ public final class WorkContract<P, R> {
       Duration window,
       Duration timeout,
       Duration lease,
-      boolean notifyOnCompletion) {}
+      boolean notifyOnCompletion,
+      Optional<Provider> provider) {}
 
   private WorkContract(
       String name,
@@ -116,7 +117,12 @@ public final class WorkContract<P, R> {
         checked(result, "result"),
         providerSafety,
         new Options(
-            RetryPolicy.during(DAY), DAY, Duration.ofHours(1), Duration.ofSeconds(30), false),
+            RetryPolicy.during(DAY),
+            DAY,
+            Duration.ofHours(1),
+            Duration.ofSeconds(30),
+            false,
+            Optional.empty()),
         Map.of());
   }
 
@@ -142,7 +148,13 @@ public final class WorkContract<P, R> {
   public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
     Objects.requireNonNull(policy, "policy");
     return with(
-        new Options(policy, options.window, timeout(), leaseDuration(), notifiesOnCompletion()));
+        new Options(
+            policy,
+            options.window,
+            timeout(),
+            leaseDuration(),
+            notifiesOnCompletion(),
+            provider()));
   }
 
   /**
@@ -156,7 +168,9 @@ public final class WorkContract<P, R> {
   public WorkContract<P, R> timeout(Duration timeout) {
     between("timeout", timeout, MIN_DURATION, Duration.ofDays(30));
     Duration lease = leaseDuration().compareTo(timeout) > 0 ? timeout : leaseDuration();
-    return with(new Options(retryPolicy(), options.window, timeout, lease, notifiesOnCompletion()));
+    return with(
+        new Options(
+            retryPolicy(), options.window, timeout, lease, notifiesOnCompletion(), provider()));
   }
 
   /**
@@ -177,7 +191,8 @@ public final class WorkContract<P, R> {
           "idempotencyWindow requires PROVIDER_KEYED, but the contract is " + providerSafety);
     }
     return with(
-        new Options(retryPolicy(), window, timeout(), leaseDuration(), notifiesOnCompletion()));
+        new Options(
+            retryPolicy(), window, timeout(), leaseDuration(), notifiesOnCompletion(), provider()));
   }
 
   /**
@@ -199,7 +214,12 @@ public final class WorkContract<P, R> {
     }
     return with(
         new Options(
-            retryPolicy(), options.window, timeout(), leaseDuration, notifiesOnCompletion()));
+            retryPolicy(),
+            options.window,
+            timeout(),
+            leaseDuration,
+            notifiesOnCompletion(),
+            provider()));
   }
 
   /**
@@ -209,7 +229,31 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    */
   public WorkContract<P, R> notifyOnCompletion() {
-    return with(new Options(retryPolicy(), options.window, timeout(), leaseDuration(), true));
+    return with(
+        new Options(retryPolicy(), options.window, timeout(), leaseDuration(), true, provider()));
+  }
+
+  /**
+   * Assigns this contract to a provider. Unlike other settings, this also affects jobs that are
+   * already enqueued. Default: the contract is its own provider and has no limits.
+   *
+   * @param provider the provider whose limits and circuit breaker apply
+   * @return a copy with this setting
+   */
+  public WorkContract<P, R> provider(Provider provider) {
+    return with(
+        new Options(
+            retryPolicy(),
+            options.window,
+            timeout(),
+            leaseDuration(),
+            notifiesOnCompletion(),
+            Optional.of(provider)));
+  }
+
+  /** {@return the declared provider, if any} */
+  public Optional<Provider> provider() {
+    return options.provider;
   }
 
   /**

@@ -55,7 +55,9 @@ public sealed interface WorkExit<R> {
 
   /**
    * Reports that the provider refused the request without an effect and asked for a delay, as with
-   * HTTP 429 and {@code Retry-After}. The job waits as after {@link #snooze}.
+   * HTTP 429 and {@code Retry-After}. The job waits as after {@link #snooze}. All other jobs of the
+   * {@link Provider}, or of the contract if it has none, are held for the same time, up to one
+   * hour.
    *
    * @param <R> the result type
    * @param code the reason to record in the job history

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.operator.StoreOperator;
 import java.util.List;
@@ -167,6 +168,70 @@ public interface WorkOperator {
    *     if the command ID was used with another actor or reason
    */
   long disableScope(String scope, AuditInfo audit);
+
+  /**
+   * Stops workers from claiming the target's jobs until it is resumed. No permit is granted after
+   * this method returns (protocol section 4). Attempts that are already claimed, enqueueing,
+   * reconcilers and completion callbacks continue. Waiting uses neither attempts nor the retry
+   * window, but deadlines still apply.
+   *
+   * @param target the jobs to pause
+   * @param audit the reason, actor and command ID
+   * @return false if the target was already paused, or this command ID has paused it before
+   * @throws FenceException DUR145 if the provider or contract is unknown, DUR113 if the scope is
+   *     unknown, DUR118 if claims in progress do not finish within a minute, DUR102 if the command
+   *     is repeated with another actor or reason, DUR100 in a dry run
+   */
+  boolean pause(FlowTarget target, AuditInfo audit);
+
+  /**
+   * Removes the pause with exactly this target; overlapping pauses remain. For a provider, also
+   * closes the circuit and ends a {@code Retry-After} hold. Workers notice within about a second.
+   *
+   * @param target the jobs to resume
+   * @param audit the reason, actor and command ID
+   * @return whether anything changed
+   * @throws FenceException as for {@link #pause}
+   */
+  boolean resume(FlowTarget target, AuditInfo audit);
+
+  /**
+   * Replaces the declared limit of a provider, or of one scope within it. The override replaces
+   * both concurrency and rate, and survives deployments.
+   *
+   * @param target a provider, optionally in one scope
+   * @param limit the new limit
+   * @param audit the reason, actor and command ID
+   * @throws FenceException DUR100 if the target is not a provider; otherwise as for {@link #pause}
+   */
+  void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit);
+
+  /**
+   * Removes an override, so that the declared limit applies again.
+   *
+   * @param target a provider, optionally in one scope
+   * @param audit the reason, actor and command ID
+   * @return whether there was an override
+   * @throws FenceException as for {@link #overrideLimit}
+   */
+  boolean resetLimit(FlowTarget target, AuditInfo audit);
+
+  /** {@return the active pauses, oldest first} */
+  List<PauseView> pauses();
+
+  /**
+   * {@return the providers by name, each followed by its scopes that have an override, a hold or an
+   * open circuit}
+   */
+  List<ProviderView> providers();
+
+  /**
+   * Explains why flow control currently prevents a job from being claimed.
+   *
+   * @param work a job from {@link #list}
+   * @return the longest wait, or empty if there is none or the job is not ready
+   */
+  Optional<FlowWait> waiting(WorkView work);
 
   /** {@return up to 1,000 workers, most recent heartbeat first} */
   List<WorkerView> workers();

@@ -16,10 +16,12 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffFence;
+import dev.handofffence.Provider;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -68,6 +70,8 @@ class ArchitectureTest {
       JavaClass.Predicates.belongToAnyOf(
           WorkQueue.class,
           WorkContract.class,
+          Provider.class,
+          FlowTarget.class,
           WorkRequest.class,
           Worker.class,
           WorkStore.class,

@@ -41,6 +41,7 @@ class EveryProblemTest {
       case ERASURE_REFUSED -> fixture.erasureOfAnActiveScope();
       case WORK_PURGED -> fixture.payloadOfAnErasedJob();
       case SCOPE_COLLISION -> fixture.enqueueInACollidingScope();
+      case FLOW_TARGET_NOT_FOUND -> fixture.pauseOfAnUnknownProvider();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();

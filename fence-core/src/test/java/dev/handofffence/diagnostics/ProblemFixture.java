@@ -27,6 +27,7 @@ import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -173,6 +174,10 @@ final class ProblemFixture implements AutoCloseable {
     enqueue();
     ScopedRows.simulateCollision(database);
     return thrownBy(this::enqueue);
+  }
+
+  Problem pauseOfAnUnknownProvider() {
+    return thrownBy(() -> operator().pause(FlowTarget.ofProvider("unknown"), TICKET));
   }
 
   Problem disablingOfAnUnknownScope() {

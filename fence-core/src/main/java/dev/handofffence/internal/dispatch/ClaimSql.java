@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import static dev.handofffence.generated.Tables.ALLOT_CLAIMS;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.PERMIT;
@@ -10,12 +11,14 @@ import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.inArray;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.least;
 import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
@@ -25,6 +28,7 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -70,6 +74,10 @@ final class ClaimSql {
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
 
+  /** The quota of each partition as an array literal, or null without flow control. */
+  private static final Field<String> QUOTAS =
+      nullif(SessionSettings.ownSetting("durable.quotas"), inline(""));
+
   private static final Field<Instant> NOW = SessionSettings.clock();
   private static final CommonTableExpression<?> LEASED = lease();
 
@@ -80,9 +88,38 @@ final class ClaimSql {
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(any(UNCACHED_SCOPES))));
 
+  /** Applies pauses and provider limits. Must precede {@link #CLAIM}. */
+  static final Statement ALLOT =
+      Statement.ofRows(
+          select(ALLOT_CLAIMS.fields())
+              .from(
+                  ALLOT_CLAIMS.call(
+                      CONTRACT_KEY.parameter(), SCOPE_KEY.parameter(), LIMIT, PARTITION_LIMIT)));
+
   static final Statement CLAIM = claim();
 
+  /** Takes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
+  static final Statement CHARGE =
+      Statement.of(
+          select(StoreSql.call("charge_claims", CONTRACT_KEY.parameter()))
+              .where(QUOTAS.isNotNull()));
+
   private ClaimSql() {}
+
+  static ClaimBatch.Allotment allotment(Row row) {
+    return new ClaimBatch.Allotment(
+        row.get(ALLOT_CLAIMS.PROVIDER),
+        row.get(ALLOT_CLAIMS.QUOTA),
+        row.get(ALLOT_CLAIMS.REASON),
+        row.get(ALLOT_CLAIMS.ALL_SCOPES),
+        row.get(ALLOT_CLAIMS.WAIT_SECONDS));
+  }
+
+  private static Field<Integer> quota() {
+    return coalesce(
+        field("({0}::integer[])[{1}]", SQLDataType.INTEGER, QUOTAS, PARTITIONS.ordinality()),
+        PARTITION_LIMIT);
+  }
 
   private static Statement claim() {
     Table<?> work =
@@ -128,6 +165,7 @@ final class ClaimSql {
                 .set(DISPATCH.LEASE_GENERATION, DISPATCH.LEASE_GENERATION.plus(inline(1)))
                 .set(DISPATCH.ATTEMPT, DISPATCH.ATTEMPT.plus(inline(1)))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
+                .set(DISPATCH.PROBE, inline(false))
                 .set(DISPATCH.LEASED_AT, NOW)
                 .set(
                     DISPATCH.LEASE_EXPIRES_AT,
@@ -167,7 +205,7 @@ final class ClaimSql {
             .and(r.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(r))
             .orderBy(r.DUE_AT)
-            .limit(PARTITION_LIMIT)
+            .limit(quota())
             .forUpdate()
             .skipLocked()
             .asTable("r");

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
+import dev.handofffence.Provider;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Headers;
@@ -37,9 +38,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Leases {
 
-  private static final Script CLAIM = Script.of(PreambleSql.ENTER, ClaimSql.CLAIM);
+  private static final Script CLAIM =
+      Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE);
   private static final Script CLAIM_WITH_SCOPE_IDS =
-      Script.of(PreambleSql.ENTER, ClaimSql.SCOPE_IDS, ClaimSql.CLAIM);
+      Script.of(
+          PreambleSql.ENTER, ClaimSql.SCOPE_IDS, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE);
   private static final Script RENEW =
       Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
   private static final Script SUCCEED = Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED);
@@ -71,7 +74,7 @@ public final class Leases {
    * @param limit the maximum number of jobs in total
    * @param partitionLimit the maximum number of jobs per partition
    */
-  public List<ClaimedWork> claim(
+  public ClaimBatch claim(
       Connection runtime, List<PartitionCursor> cursors, int limit, int partitionLimit)
       throws SQLException {
     long[] scopeKeys = cursors.stream().mapToLong(c -> c.partition().scopeKey()).toArray();
@@ -94,7 +97,18 @@ public final class Leases {
     if (uncached.length > 0) {
       cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
     }
-    return results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, cursors, scopes));
+    return new ClaimBatch(
+        results.of(ClaimSql.CLAIM).map(row -> claimedWork(row, cursors, scopes)),
+        results.of(ClaimSql.ALLOT).map(ClaimSql::allotment));
+  }
+
+  /** Stores the provider of a contract, which then applies to the claims of every worker. */
+  public void declare(Connection runtime, String contract, Provider provider) throws SQLException {
+    Results results =
+        new RoundTrip()
+            .add(ProviderSql.DECLARE, ProviderSql.bind(binds(), contract, provider))
+            .send(runtime, null);
+    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
   }
 
   private void cacheScopeIds(Rows rows, Map<Long, String> scopes) {
@@ -160,7 +174,8 @@ public final class Leases {
    * @return one state per outcome, in order; null if the row was locked or the outcome is late, in
    *     which case the caller must use {@link #finishOne}
    */
-  public List<@Nullable NextState> finish(Connection runtime, List<AttemptOutcome> outcomes)
+  public List<@Nullable NextState> finish(
+      Connection runtime, List<AttemptOutcome> outcomes, List<ProviderResponse> responses)
       throws SQLException {
     List<Integer> successes = new ArrayList<>(outcomes.size());
     List<Integer> others = new ArrayList<>();
@@ -174,7 +189,11 @@ public final class Leases {
       SettleSql.OUTCOMES.rows.bind(binds, others.stream().map(outcomes::get).toList());
       script = successes.isEmpty() ? SETTLE : SUCCEED_AND_SETTLE;
     }
-    Results results = new RoundTrip().add(script, binds).executePrepared(runtime);
+    RoundTrip trip = new RoundTrip();
+    if (!responses.isEmpty()) {
+      trip.add(ProviderSql.RECORD_RESPONSES, ProviderSql.RESPONSES.bind(binds, responses));
+    }
+    Results results = trip.add(script, binds).executePrepared(runtime);
 
     @Nullable NextState[] states = new NextState[outcomes.size()];
     if (!successes.isEmpty()) {

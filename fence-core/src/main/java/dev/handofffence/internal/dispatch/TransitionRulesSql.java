@@ -123,7 +123,7 @@ final class TransitionRulesSql {
   /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
-    return when(deferred(job).or(freeLostLease(job)), attempt.minus(inline(1)))
+    return when(deferred(job).or(freeLostLease(job)).or(failedProbe(job)), attempt.minus(inline(1)))
         .when(job.causedBy(Decision.RETRIED), least(attempt, maxAttempts.minus(inline(1))))
         .otherwise(attempt);
   }
@@ -132,6 +132,10 @@ final class TransitionRulesSql {
   private static Condition deferred(TransitionRowSql job) {
     return job.causedBy(
         Exit.CLAIM_RELEASED, Exit.POSTPONED, Exit.SNOOZED, Exit.THROTTLED, Exit.UNAVAILABLE);
+  }
+
+  private static Condition failedProbe(TransitionRowSql job) {
+    return job.causedBy(Exit.RETRY, Exit.UNKNOWN).and(job.is(DISPATCH.PROBE));
   }
 
   private static Condition freeLostLease(TransitionRowSql job) {

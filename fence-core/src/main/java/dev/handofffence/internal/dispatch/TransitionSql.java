@@ -80,6 +80,7 @@ public final class TransitionSql {
           DISPATCH.LEASE_GENERATION,
           DISPATCH.STATE,
           DISPATCH.ATTEMPT,
+          DISPATCH.PROBE,
           DISPATCH.LOST_LEASE_COUNT,
           DISPATCH.DECODE_FAILURE_COUNT,
           DISPATCH.DUE_AT,

@@ -3,6 +3,7 @@ package dev.handofffence.internal.handoff;
 import dev.handofffence.FenceException;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Objects;
@@ -38,6 +39,7 @@ public final class Invocation {
   private volatile boolean prepared;
   private volatile boolean committed;
   private volatile boolean sent;
+  private volatile boolean usedHandoff;
 
   private enum Phase {
     PREPARED,
@@ -121,6 +123,7 @@ public final class Invocation {
 
   /** Rejects a nested handoff and an attempt cannot hand off again after a send. */
   void beginHandoff() {
+    usedHandoff = true;
     if (!inHandoff.compareAndSet(false, true)) {
       throw new FenceException(Problem.HANDOFF_MISUSED, "handoffs cannot be nested");
     } else if (sent) {
@@ -128,6 +131,11 @@ public final class Invocation {
       throw new FenceException(
           Problem.HANDOFF_MISUSED, "an attempt cannot hand off again after a send");
     }
+  }
+
+  /** Whether the executor may have called the provider. An idempotent job needs no handoff. */
+  public boolean mayHaveSent(ProviderSafety safety) {
+    return usedHandoff ? sent : (prepared || safety == ProviderSafety.IDEMPOTENT);
   }
 
   void endHandoff() {

@@ -10,6 +10,10 @@ public enum CommandKind {
   /** Evidence from an operator. */
   RESOLVE,
 
+  PAUSE,
+  RESUME,
+  OVERRIDE_LIMIT,
+  RESET_LIMIT,
   RETRY,
 
   RELEASE,

@@ -1,6 +1,8 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.Limit;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
@@ -16,6 +18,10 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
@@ -262,6 +268,57 @@ public final class StoreOperator implements WorkOperator {
     rejectDryRun("disableScope");
     return new ScopeDisabler(store(), dataSource)
         .disable(Identifiers.check("scope id", scope), complete(audit), DISABLE_TIMEOUT);
+  }
+
+  @Override
+  public boolean pause(FlowTarget target, AuditInfo audit) {
+    return flow("pause", target, audit).pause();
+  }
+
+  @Override
+  public boolean resume(FlowTarget target, AuditInfo audit) {
+    return flow("resume", target, audit).resume();
+  }
+
+  @Override
+  public void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit) {
+    flow("overrideLimit", target, audit).overrideLimit(limit);
+  }
+
+  @Override
+  public boolean resetLimit(FlowTarget target, AuditInfo audit) {
+    return flow("resetLimit", target, audit).resetLimit();
+  }
+
+  private FlowCommand flow(String method, FlowTarget target, AuditInfo audit) {
+    rejectDryRun(method);
+    return new FlowCommand(dataSource, store(), target, complete(audit));
+  }
+
+  @Override
+  public List<PauseView> pauses() {
+    store();
+    return query(Script.of(FlowSql.PAUSES), new Binds()).of(FlowSql.PAUSES).map(FlowSql::pause);
+  }
+
+  @Override
+  public List<ProviderView> providers() {
+    store();
+    return query(Script.of(FlowSql.PROVIDERS), new Binds())
+        .of(FlowSql.PROVIDERS)
+        .map(FlowSql::provider);
+  }
+
+  @Override
+  public Optional<FlowWait> waiting(WorkView work) {
+    Binds binds =
+        CommandPreambleSql.scope(work.scope()).set(FlowSql.CONTRACT_NAME, work.contractName());
+    return work.state() == WorkState.READY
+        ? query(Script.of(FlowSql.WAIT), binds)
+            .of(FlowSql.WAIT)
+            .optional()
+            .flatMap(FlowSql::waiting)
+        : Optional.empty();
   }
 
   @Override

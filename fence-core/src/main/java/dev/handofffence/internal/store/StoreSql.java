@@ -98,13 +98,12 @@ public final class StoreSql {
    * that other sessions do not queue behind it. Read the guarded state in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
-    return Statement.of(
-        select(
-            DSL.function(
-                name("durable", "lock_exclusively"),
-                SQLDataType.OTHER,
-                key,
-                Times.ofMicros(LOCK_TIMEOUT))));
+    return Statement.of(select(call("lock_exclusively", key, Times.ofMicros(LOCK_TIMEOUT))));
+  }
+
+  /** Calls a function of the schema that returns void, for which jOOQ generates no field. */
+  public static Field<Object> call(String function, Field<?>... arguments) {
+    return DSL.function(name("durable", function), SQLDataType.OTHER, arguments);
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
+import dev.handofffence.internal.dispatch.ProviderResponse;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
@@ -52,6 +53,7 @@ final class Attempt {
   private volatile boolean lost;
   private volatile boolean running;
   private volatile boolean called;
+  private boolean sent;
   private boolean closed;
   private boolean lossReported;
 
@@ -228,13 +230,35 @@ final class Attempt {
     return isFirst;
   }
 
+  void sent(boolean value) {
+    sent = value;
+  }
+
+  /** Returns the input for the provider's hold or circuit breaker, if there is any. */
+  @Nullable ProviderResponse response() {
+    if (exit == Exit.THROTTLED) {
+      return new ProviderResponse(claim(), false, delay);
+    }
+    boolean counts = sent && hasProvider() && exit != Exit.CLAIM_RELEASED;
+    return counts
+        ? new ProviderResponse(claim(), exit == Exit.RETRY || exit == Exit.UNKNOWN, null)
+        : null;
+  }
+
+  private boolean hasProvider() {
+    return engine.waits().hasProvider(terms.key());
+  }
+
   AttemptOutcome outcome() {
     return new AttemptOutcome(claim(), exit, code, result, delay);
   }
 
-  /** Whether losing the outcome in a crash would suspend the job instead of retrying it. */
+  /**
+   * Whether losing the outcome in a crash would suspend the job instead of retrying it, or flow
+   * control depends on the outcome.
+   */
   boolean isUrgent() {
-    return !mayBeRepeated(terms);
+    return !mayBeRepeated(terms) || exit == Exit.THROTTLED || hasProvider();
   }
 
   /** Whether another attempt with the same provider key is safe. */

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.Provider;
+import dev.handofffence.internal.dispatch.ClaimBatch;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.DispatchPoller;
@@ -12,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,7 @@ final class Claimer {
   private final DispatchPoller dispatch;
   private final LostLeases lostLeases;
   private final FairScheduler scheduler;
+  private final FlowWaits waits;
 
   private long nextPollAt = System.nanoTime();
   private long nextRecoveryAt = nextPollAt;
@@ -59,12 +63,15 @@ final class Claimer {
   private long elapsedNanos;
 
   private boolean needsSlot;
+  private boolean hasDeclaredProviders;
   private @Nullable Duration nextDueIn;
 
   Claimer(Engine engine, FairScheduler scheduler) {
     WorkerConfig config = engine.context().config();
     this.engine = engine;
     this.scheduler = scheduler;
+    this.waits = engine.waits();
+    scheduler.skipWhile(waits::isWaiting);
     this.attempts = engine.context().attempts();
     this.contracts = config.contracts();
     this.dispatch =
@@ -84,7 +91,9 @@ final class Claimer {
 
   /** Claims and starts one batch of up to {@code max} jobs. */
   Found claim(int max) throws SQLException {
+    declareProviders();
     recover();
+    waits.refresh(System.nanoTime());
     needsSlot = !scheduler.isEmpty() && !canPrefetch(scheduler.nextContract());
     List<Attempt> claimed = new ArrayList<>(BATCH); // presized: add() must not run out of memory
     int reserved = attempts.reserve(Math.min(max, BATCH));
@@ -131,9 +140,34 @@ final class Claimer {
     attempts.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
   }
 
-  /** Returns the time until the next job is due according to the last poll, at most one day. */
+  /** Returns the time until the next job is due or a flow control wait ends, at most one day. */
   long nanosUntilNextDue() {
-    return nextDueIn == null ? DAY_NANOS : Math.min(DAY_NANOS, nextDueIn.toNanos());
+    long max = Math.min(DAY_NANOS, waits.nanosUntilNext(System.nanoTime()));
+    return nextDueIn == null ? max : Math.min(max, nextDueIn.toNanos());
+  }
+
+  /**
+   * Waits briefly if jobs are limited by this engine's own attempts. Returns whether to claim
+   * again.
+   */
+  boolean awaitOwnAttempts() {
+    return waits.isLimited()
+        && (!engine.stats().open().awaitNone(SLOT_WAIT_NANOS) || waits.hasReleases());
+  }
+
+  private void declareProviders() throws SQLException {
+    if (!hasDeclaredProviders) {
+      for (Map.Entry<String, Provider> each : contracts.providers().entrySet()) {
+        engine
+            .runtime()
+            .inOneRoundTrip(
+                c -> {
+                  engine.context().leases().declare(c, each.getKey(), each.getValue());
+                  return true;
+                });
+      }
+      hasDeclaredProviders = true;
+    }
   }
 
   private void claim(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
@@ -151,14 +185,22 @@ final class Claimer {
       throws SQLException {
     long sentAt = System.nanoTime();
     int maxPerPartition = (slots + partitions.size() - 1) / partitions.size();
-    List<ClaimedWork> jobs =
+    ClaimBatch batch =
         engine
             .runtime()
             .inOneRoundTrip(
                 c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition));
     elapsedNanos = System.nanoTime() - sentAt;
-    scheduler.recordClaims(jobs, slots, maxPerPartition, elapsedNanos);
-    for (ClaimedWork work : jobs) {
+    if (batch.allotments().isEmpty()) {
+      scheduler.recordClaims(batch.jobs(), slots, maxPerPartition, elapsedNanos);
+    } else {
+      scheduler.recordAllottedClaims(batch, elapsedNanos);
+      for (int i = 0; i < partitions.size(); i++) {
+        waits.record(
+            partitions.get(i).partition(), batch.allotments().get(i), sentAt + elapsedNanos);
+      }
+    }
+    for (ClaimedWork work : batch.jobs()) {
       ContractRow terms = terms(work.partition().contractKey());
       Registration<?, ?> contract = Objects.requireNonNull(contracts.find(terms));
       Attempt attempt = new Attempt(work, terms, contract, engine, sentAt);
@@ -174,7 +216,8 @@ final class Claimer {
   private void poll() throws SQLException {
     long startedAt = System.nanoTime();
     PollResult poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
-    while (poll.partitions().isEmpty() && !poll.isComplete()) {
+    while (!poll.isComplete() && poll.partitions().stream().allMatch(waits::isWaiting)) {
+      scheduler.add(poll.partitions());
       poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
     }
     long now = System.nanoTime();
@@ -198,9 +241,16 @@ final class Claimer {
     nextRecoveryAt = System.nanoTime() + (overdue.size() < BATCH ? RECOVERY_NANOS : 0);
   }
 
-  /** {@code runOnce} never prefetches: a released job might have to wait for the next run. */
+  /**
+   * {@code runOnce} never prefetches: a released job might have to wait for the next run. A
+   * provider's jobs are not prefetched, because they would use up its limits and then start
+   * together.
+   */
   private boolean canPrefetch(long contractKey) {
-    return engine.isBackground() && Attempt.mayBeRepeated(terms(contractKey));
+    return engine.isBackground()
+        && Attempt.mayBeRepeated(terms(contractKey))
+        && !waits.hasProvider(contractKey)
+        && !contracts.providers().containsKey(terms(contractKey).name());
   }
 
   /** The poll that found the partition has cached its contract. */

@@ -28,6 +28,7 @@ final class Engine {
   private final OutcomeWriter outcomes;
   private final LeaseRenewer renewer;
   private final RunStats stats = new RunStats();
+  private final FlowWaits waits = new FlowWaits();
   private final boolean isBackground;
   private final Runnable onCompletion;
   private final Runnable onReady;
@@ -106,6 +107,10 @@ final class Engine {
     return connections;
   }
 
+  FlowWaits waits() {
+    return waits;
+  }
+
   RunStats stats() {
     return stats;
   }
@@ -160,6 +165,9 @@ final class Engine {
   }
 
   private void wakeLoops(Attempt attempt, NextState next) {
+    if (waits.release(attempt.work().partition())) {
+      onReady.run();
+    }
     WorkState state = next.state();
     if (state == WorkState.READY) {
       onReady.run();

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.dispatch.ClaimBatch;
 import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.dispatch.PartitionCursor;
@@ -15,10 +16,13 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Schedules backlogs round-robin. A backlog holds the jobs of one contract in one scope, with one
- * partition per priority; the highest priority goes first. Not thread-safe.
+ * partition per priority; the highest priority goes first. A backlog that flow control refuses
+ * keeps its turn. Not thread-safe.
  *
  * <p>A cursor per partition lets claims skip dead index entries that have not been vacuumed yet.
  */
@@ -48,6 +52,7 @@ final class FairScheduler {
 
   private long restartPause = RESTART_NANOS;
   private boolean restarts;
+  private Predicate<Partition> isWaiting = partition -> false;
 
   FairScheduler(LongSupplier nanos) {
     this.nanos = nanos;
@@ -61,6 +66,9 @@ final class FairScheduler {
     final Key key;
     final TreeMap<Short, Position> partitions = new TreeMap<>();
     int claimedCount;
+
+    /** The cursor position of the current claim. */
+    long start;
 
     Backlog(Key key) {
       this.key = key;
@@ -86,13 +94,23 @@ final class FairScheduler {
     }
   }
 
+  /** Sets the condition for partitions that cannot be claimed at present. */
+  void skipWhile(Predicate<Partition> condition) {
+    isWaiting = condition;
+  }
+
+  /** Whether no backlog can be claimed. */
   boolean isEmpty() {
-    return order.isEmpty();
+    return claimable().findFirst().isEmpty();
+  }
+
+  private Stream<Backlog> claimable() {
+    return order.stream().filter(backlog -> !isWaiting.test(backlog.first().partition));
   }
 
   /** Returns the contract of the next backlog. The scheduler must not be empty. */
   long nextContract() {
-    return order.getFirst().key.contractKey;
+    return claimable().findFirst().orElseThrow().key.contractKey;
   }
 
   /** Adds the result of a poll. New backlogs go to the front, ordered by priority. */
@@ -139,12 +157,13 @@ final class FairScheduler {
     selected.clear();
     restarts = false;
     List<PartitionCursor> partitions = new ArrayList<>(MAX_PARTITIONS);
-    for (Backlog backlog : order) {
-      if (selected.size() == MAX_PARTITIONS || !isCompatible.test(backlog.key.contractKey)) {
-        break;
-      }
-      selected.add(backlog);
-      partitions.add(new PartitionCursor(backlog.first().partition, start(backlog.first())));
+    claimable()
+        .takeWhile(backlog -> isCompatible.test(backlog.key.contractKey))
+        .limit(MAX_PARTITIONS)
+        .forEach(selected::add);
+    for (Backlog backlog : selected) {
+      backlog.start = start(backlog.first());
+      partitions.add(new PartitionCursor(backlog.first().partition, backlog.start));
     }
     return partitions;
   }
@@ -172,10 +191,7 @@ final class FairScheduler {
    * @param elapsedNanos the duration of the claim query
    */
   void recordClaims(List<ClaimedWork> claimed, int slots, int maxPerPartition, long elapsedNanos) {
-    claimed.forEach(this::count);
-    if (restarts) {
-      restartPause = Math.max(RESTART_NANOS, RESCAN_COST_FACTOR * elapsedNanos);
-    }
+    moveCursors(claimed, elapsedNanos);
     boolean ranOut = claimed.size() >= slots;
     int reached = selected.size();
     while (ranOut && reached > 0 && selected.get(reached - 1).claimedCount == 0) {
@@ -183,17 +199,52 @@ final class FairScheduler {
     }
     int left = slots;
     for (Backlog backlog : selected.subList(0, reached)) {
-      order.removeFirst();
+
       if (backlog.claimedCount < Math.min(maxPerPartition, left)) {
         markEmpty(backlog.partitions.pollFirstEntry().getValue());
       }
       left -= backlog.claimedCount;
-      backlog.claimedCount = 0;
-      if (backlog.partitions.isEmpty()) {
-        backlogs.remove(backlog.key);
+      endTurn(backlog);
+    }
+  }
+
+  /**
+   * Advances the schedule after a claim in which flow control set the quota of each partition. A
+   * partition with a smaller share gets its next turn earlier.
+   */
+  void recordAllottedClaims(ClaimBatch batch, long elapsedNanos) {
+    moveCursors(batch.jobs(), elapsedNanos);
+    List<Backlog> served = new ArrayList<>();
+    for (int i = 0; i < selected.size(); i++) {
+      Backlog backlog = selected.get(i);
+      int quota = batch.allotments().get(i).quota();
+      if (quota == 0) {
+        backlog.first().reached = backlog.start; // nothing was scanned, so a rewind is still due
       } else {
-        order.addLast(backlog);
+        served.add(backlog);
       }
+      if (backlog.claimedCount < quota) {
+        markEmpty(backlog.partitions.pollFirstEntry().getValue());
+      }
+    }
+    served.sort(Comparator.comparingInt(backlog -> backlog.claimedCount));
+    served.forEach(this::endTurn);
+  }
+
+  private void moveCursors(List<ClaimedWork> claimed, long elapsedNanos) {
+    claimed.forEach(this::count);
+    if (restarts) {
+      restartPause = Math.max(RESTART_NANOS, RESCAN_COST_FACTOR * elapsedNanos);
+    }
+  }
+
+  private void endTurn(Backlog backlog) {
+    order.remove(backlog);
+    backlog.claimedCount = 0;
+    if (backlog.partitions.isEmpty()) {
+      backlogs.remove(backlog.key);
+    } else {
+      order.addLast(backlog);
     }
   }
 

@@ -77,6 +77,7 @@ final class Invoker {
     } catch (Throwable e) { // including Errors: the effect may have happened
       ambiguous(attempt, "executor_exception", e);
     } finally {
+      attempt.sent(call.invocation.mayHaveSent(attempt.terms().providerSafety()));
       events.exited(attempt, System.nanoTime() - startedAt);
     }
   }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.ProviderResponse;
 import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
@@ -12,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -153,7 +155,10 @@ final class OutcomeWriter {
   private void sendBatch(List<Attempt> batch) throws SQLException {
     try {
       List<AttemptOutcome> outcomes = batch.stream().map(Attempt::outcome).toList();
-      List<@Nullable NextState> states = connection.inOneRoundTrip(c -> leases.finish(c, outcomes));
+      List<ProviderResponse> responses =
+          batch.stream().map(Attempt::response).filter(Objects::nonNull).toList();
+      List<@Nullable NextState> states =
+          connection.inOneRoundTrip(c -> leases.finish(c, outcomes, responses));
       for (int i = 0; i < batch.size(); i++) {
         NextState next = states.get(i);
         if (next == null) {

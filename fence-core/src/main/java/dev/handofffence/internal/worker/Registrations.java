@@ -1,7 +1,9 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.dispatch.ContractRow;
+import dev.handofffence.internal.validation.Arguments;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -13,10 +15,15 @@ final class Registrations {
 
   private final Map<Key, Registration<?, ?>> byKey;
   private final List<Key> reconciled;
+  private final Map<String, Provider> providers = new HashMap<>();
 
   Registrations(Collection<Registration<?, ?>> registered) {
     Map<Key, Registration<?, ?>> contracts = new HashMap<>();
     for (Registration<?, ?> contract : registered) {
+      contract
+          .definition()
+          .provider()
+          .ifPresent(provider -> addProvider(contract.definition().name(), provider));
       for (int version : contract.definition().versions()) {
         contracts.put(new Key(contract.definition().name(), String.valueOf(version)), contract);
       }
@@ -27,6 +34,23 @@ final class Registrations {
             .filter(entry -> isReconciled(entry.getValue()))
             .map(Map.Entry::getKey)
             .toList();
+  }
+
+  private void addProvider(String contract, Provider provider) {
+    providers.forEach(
+        (other, declared) -> {
+          if (declared.name().equals(provider.name()) && !declared.equals(provider)) {
+            throw Arguments.invalid(
+                "contracts %s and %s declare provider %s with different settings; share one Provider constant"
+                    .formatted(other, contract, provider));
+          }
+        });
+    providers.put(contract, provider);
+  }
+
+  /** Returns the declared providers by contract name. */
+  Map<String, Provider> providers() {
+    return providers;
   }
 
   @Nullable Registration<?, ?> find(ContractRow row) {

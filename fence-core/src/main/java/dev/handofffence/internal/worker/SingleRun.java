@@ -74,6 +74,8 @@ final class SingleRun {
       found = claimer.claim(left);
       if (found == Found.NO_CAPACITY) {
         claimer.awaitCapacity();
+      } else if (found == Found.NOTHING && claimer.awaitOwnAttempts()) {
+        found = Found.WORK;
       }
     }
   }

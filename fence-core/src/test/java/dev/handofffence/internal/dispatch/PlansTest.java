@@ -2,12 +2,17 @@ package dev.handofffence.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +104,34 @@ class PlansTest {
       finish(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
 
       assertThat(readByKey(store, worker) - before).isLessThan(OTHERS / 10);
+    }
+  }
+
+  /** Measures single-job claims, the worst case, against the pages of a job without a handoff. */
+  @Test
+  void flowControl_costsAnOrdinaryJobAtMostFivePercent() throws SQLException {
+    try (Store store = new Store();
+        PageCounter steps = new PageCounter(store)) {
+      WorkRows.of(store.database, accepted).in(Store.SCOPE).write(2_000);
+      List<PartitionCursor> backlog = Partitions.of(store.database);
+      int unused = steps.oneJob(backlog);
+      store
+          .worker(
+              others.provider(Provider.named("other").limit(Limit.concurrency(1))),
+              work -> WorkExit.succeeded(""))
+          .runOnce(1, Duration.ofMinutes(5));
+      int usedByOthers = steps.oneJob(backlog);
+      store.database.execute(
+          """
+      CREATE OR REPLACE FUNCTION durable.allot_claims(contracts bigint[], scopes bigint[], max_jobs integer, max_per_partition integer)
+      RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8) LANGUAGE plpgsql AS 'BEGIN END'
+      """);
+      int without = steps.oneJob(backlog);
+
+      System.out.printf(
+          "Pages per job: %d without flow control, %d unused, %d used by others%n",
+          without, unused, usedByOthers);
+      assertThat(Math.max(unused, usedByOthers) * 100).isLessThanOrEqualTo(without * 105);
     }
   }
 
@@ -199,6 +232,26 @@ class PlansTest {
           count(
               worker.connection,
               () -> lost.settle(worker.connection, limit.overdue(dispatcher, 100))));
+      return pages;
+    }
+
+    /** Returns the pages for enqueueing, claiming and finishing one job, with cached plans. */
+    int oneJob(List<PartitionCursor> partitions) throws SQLException {
+      WorkQueue queue = store.queue().scope(Store.SCOPE);
+      int pages = Integer.MAX_VALUE;
+      for (int i = 0; i < 8; i++) {
+        pages =
+            Math.min(
+                pages,
+                count(
+                    worker.connection,
+                    () -> {
+                      worker.connection.setAutoCommit(false);
+                      queue.in(worker.connection).enqueue(Store.request(accepted));
+                      worker.connection.setAutoCommit(true);
+                      worker.finish(worker.claim(partitions, 1, 1).get(0).claim(), Exit.SUCCEEDED);
+                    }));
+      }
       return pages;
     }
 

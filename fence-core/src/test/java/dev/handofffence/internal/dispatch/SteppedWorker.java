@@ -40,7 +40,7 @@ final class SteppedWorker implements AutoCloseable {
 
   List<ClaimedWork> claim(List<PartitionCursor> partitions, int limit, int partitionLimit)
       throws SQLException {
-    return leases.claim(connection, partitions, limit, partitionLimit);
+    return leases.claim(connection, partitions, limit, partitionLimit).jobs();
   }
 
   /** Claims a job that is due. */
@@ -72,7 +72,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   List<@Nullable NextState> finish(List<AttemptOutcome> outcomes) throws SQLException {
-    return leases.finish(connection, outcomes);
+    return leases.finish(connection, outcomes, List.of());
   }
 
   /** Recovers the expired leases of all workers. */

@@ -181,7 +181,9 @@ final class Library implements AutoCloseable {
         Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
     Partition partition = new Partition(contract, work.scopeKey(), (short) 4);
     List<ClaimedWork> claimed =
-        leases.claim(runtime, List.of(new PartitionCursor(partition, PartitionCursor.FIRST)), 5, 5);
+        leases
+            .claim(runtime, List.of(new PartitionCursor(partition, PartitionCursor.FIRST)), 5, 5)
+            .jobs();
     if (claimed.isEmpty()) {
       return Action.NOTHING;
     }
@@ -225,7 +227,7 @@ final class Library implements AutoCloseable {
 
   /** Records the outcome, individually if the batch skips it. */
   private String end(AttemptOutcome report) throws SQLException {
-    NextState next = leases.finish(runtime, List.of(report)).get(0);
+    NextState next = leases.finish(runtime, List.of(report), List.of()).get(0);
     return text(next == null ? leases.finishOne(runtime, report, TIMEOUT) : next);
   }
 

@@ -31,6 +31,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       StatusCommand.class,
       EpochCommands.class,
       WorkCommands.class,
+      FlowCommands.class,
       StatsCommand.class,
       ScopeCommands.class,
       WorkerCommands.class,

@@ -3,11 +3,13 @@ package dev.handofffence.cli;
 import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -71,6 +73,7 @@ final class WorkCommands {
 
     private void show(WorkDetails details) {
       WorkView work = details.work();
+      Optional<FlowWait> waiting = operator().waiting(work);
       Rows fields =
           Rows.of(
               "key",
@@ -86,6 +89,8 @@ final class WorkCommands {
               "due",
               "deadline",
               "cancelRequested",
+              "waiting",
+              "waitingUntil",
               "revision",
               "next",
               "history");
@@ -104,6 +109,8 @@ final class WorkCommands {
           work.dueAt(),
           work.deadline(),
           work.cancelRequestedAt(),
+          waiting.map(FlowCommands::reason),
+          waiting.flatMap(FlowWait::until),
           work.revision(),
           Output.next(work),
           asJson ? history : null);

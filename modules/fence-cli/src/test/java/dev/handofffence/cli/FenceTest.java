@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.function.Function;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -96,6 +97,31 @@ class FenceTest {
       assertThat(SHELL.fence((cancel + " --contract " + name).split(" ")).out())
           .startsWith("1 changed");
     }
+  }
+
+  @Test
+  void flowCommands_pauseExplainLimitAndResume() {
+    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+        .enqueueAndCommit(
+            WorkContract.of("sms", String.class, Void.class, ProviderSafety.IDEMPOTENT)
+                .request("sms-1", "hello"));
+    Function<String, Shell.Result> flow =
+        line -> SHELL.fence(("flow " + line + " --reason outage").split(" "));
+
+    assertThat(flow.apply("pause").exit()).isEqualTo(Exit.USAGE);
+    assertThat(flow.apply("pause --provider smss").err()).contains("DUR145");
+    assertThat(flow.apply("pause --contract sms").out()).contains("true");
+    assertThat(flow.apply("limit --provider sms --rate 0").exit()).isEqualTo(Exit.USAGE);
+    assertThat(flow.apply("limit --provider sms --rate 5 --per 1m").exit()).isZero();
+    assertThat(SHELL.fence("flow", "status").out()).contains("5 per 1 minute", "outage");
+    assertThat(SHELL.fence("work", "show", "sms-1").out()).containsPattern("waiting +paused");
+
+    assertThat(flow.apply("resume --contract sms").exit()).isZero();
+    assertThat(flow.apply("limit --provider sms --reset").exit()).isZero();
+    assertThat(SHELL.fence("flow", "status", "--json").out())
+        .contains("unlimited")
+        .doesNotContain("outage");
+    SHELL.fence("work", "cancel", "sms-1", "--reason", "done");
   }
 
   @Test

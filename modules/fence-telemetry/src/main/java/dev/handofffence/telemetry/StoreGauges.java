@@ -33,6 +33,7 @@ final class StoreGauges implements AutoCloseable {
   /** Limits the query to about 5% of elapsed time on a large store. */
   private static final int MIN_IDLE_RATIO = 20;
 
+  private final FlowGauges flow;
   private final MultiGauge overdue;
   private final MultiGauge retrying;
   private final MultiGauge suspended;
@@ -42,6 +43,7 @@ final class StoreGauges implements AutoCloseable {
 
   StoreGauges(MeterRegistry registry, Function<Optional<String>, String> bounded) {
     this.bounded = bounded;
+    this.flow = new FlowGauges(registry);
     this.overdue =
         MultiGauge.builder(WorkMetrics.QUEUE_LAG)
             .description("Time since the oldest ready job became due")
@@ -84,10 +86,12 @@ final class StoreGauges implements AutoCloseable {
   private boolean refresh(WorkOperator operator) {
     try {
       show(operator.counts());
+      flow.show(operator.providers(), operator.pauses());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
       show(List.of());
+      flow.show(List.of(), List.of());
       if (!isUnreachable) {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }

@@ -34,6 +34,15 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: jobs waiting for a retry. */
   public static final String RETRYING = "fence.work.retrying";
 
+  /** Gauge: leased jobs of a provider in all workers. */
+  public static final String PROVIDER_RUNNING = "fence.provider.running";
+
+  /** Gauge: providers, or scopes within them, whose jobs cannot be claimed, by reason. */
+  public static final String PROVIDER_BLOCKED = "fence.provider.blocked";
+
+  /** Gauge: active pauses, by target. */
+  public static final String PAUSES = "fence.pauses";
+
   /** Gauge: jobs waiting for a reconciler or an operator. */
   public static final String SUSPENDED = "fence.work.suspended";
 

@@ -2,17 +2,24 @@ package dev.handofffence.telemetry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
+import dev.handofffence.worker.WorkerHealth.State;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -81,6 +88,12 @@ class WorkMetricsTest {
   }
 
   private void emitAllEvents() {
+    FlowTarget stripe = FlowTarget.ofProvider("stripe");
+    FlowWait open = new FlowWait(FlowWait.Reason.CIRCUIT_OPEN, Optional.empty());
+    new FlowGauges(registry)
+        .show(
+            List.of(new ProviderView(stripe, List.of(), Limit.none(), false, 2, Optional.of(open))),
+            List.of(new PauseView(stripe, Instant.EPOCH, "anna", "outage")));
     metrics.watch(new Busy());
     metrics.onAttemptStarted(StubEvent.success());
     metrics.onHandoff(StubEvent.failure("prepared"));
@@ -157,7 +170,7 @@ class WorkMetricsTest {
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(10);
+      assertThat(named).as(file).hasSize(12);
     }
   }
 

@@ -166,8 +166,7 @@ final class DrivenWorker implements TestWorker {
   @Override
   public void advance(Duration time) {
     Duration left = time;
-    runDue();
-    Optional<Duration> next = store.nextEvent();
+    Optional<Duration> next = runUntilNextEvent();
     for (int step = 0; next.isPresent() && next.get().compareTo(left) <= 0; step++) {
       if (step == MAX_STEPS) {
         throw new IllegalStateException(
@@ -175,10 +174,23 @@ final class DrivenWorker implements TestWorker {
       }
       store.pass(next.get());
       left = left.minus(next.get());
-      runDue();
-      next = store.nextEvent();
+      next = runUntilNextEvent();
     }
     store.pass(left);
     runDue();
+  }
+
+  /**
+   * Reads the next event before the last run, so that a wait that ends in between is not skipped.
+   */
+  private Optional<Duration> runUntilNextEvent() {
+    while (true) {
+      Optional<Duration> next = store.nextEvent();
+      Due before = store.due();
+      runDue();
+      if (store.due().equals(before)) {
+        return next;
+      }
+    }
   }
 }

@@ -19,6 +19,7 @@ final class StoreTimeSql {
       (select due_at as at, revision as changes from durable.dispatch where state = 'ready'
        union all select deadline_at, revision from durable.dispatch where state = 'ready'
        union all select repeat_until, revision from durable.dispatch where state = 'ready'
+       union all select a.until, 0 from durable.provider_state s, durable.provider_allowance(s.provider, s.scope_key, false) a
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
        union all select due_at, attempts from durable.completion_event) as event
@@ -82,6 +83,14 @@ final class StoreTimeSql {
         micros);
     tx.execute(
         """
+        update durable.provider_state
+        set charged_at = charged_at - passed, held_until = held_until - passed,
+            open_until = open_until - passed, switched_at = switched_at - passed
+        from (select ? * interval '1 microsecond') as time (passed)
+        """,
+        micros);
+    tx.execute(
+        """
         update durable.work
         set enqueued_at = enqueued_at - passed, finished_at = finished_at - passed,
             deadline_at = deadline_at - passed, not_before = not_before - passed
@@ -116,6 +125,9 @@ final class StoreTimeSql {
 
   static void clear(DSLContext tx) {
     showAllScopes(tx);
+    for (String table : List.of("pause", "provider_state", "provider_contract", "provider")) {
+      tx.execute("delete from durable." + table);
+    }
     tx.execute("delete from durable.dispatch");
     tx.execute(
         "delete from durable.completion_event"); // includes rows created by the previous delete

@@ -5,6 +5,8 @@ import static dev.handofffence.WorkExit.retryBeforeEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
@@ -85,6 +87,33 @@ final class TestWorkerTest {
     worker.advance(Duration.ofHours(1));
     // after 1, 3, 7 ... 1023 seconds, and then every 15 minutes
     assertThat(queue.find(CONTRACT, "mail-1").orElseThrow().attempt()).isEqualTo(13);
+  }
+
+  @Test
+  void advance_runsABacklogAtTheRateLimit() {
+    WorkContract<String, String> limited =
+        CONTRACT.provider(Provider.named("smtp").limit(Limit.rate(4, Duration.ofDays(1))));
+    worker.register(
+        new WorkExecutor<String, String>() {
+          @Override
+          public WorkContract<String, String> contract() {
+            return limited;
+          }
+
+          @Override
+          public WorkExit<String> execute(WorkContext<String, String> work) {
+            return new SendMail(provider).execute(work);
+          }
+        });
+    for (int i = 0; i < 6; i++) {
+      queue.enqueueAndCommit(limited.request("mail-" + i, "hello"));
+    }
+
+    worker.advance(Duration.ofHours(23));
+
+    assertThat(worker.enqueued(limited))
+        .filteredOn(work -> work.state() == WorkState.SUCCEEDED)
+        .hasSize(4);
   }
 
   @Test

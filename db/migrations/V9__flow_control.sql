@@ -1,0 +1,413 @@
+-- Flow control: pauses, provider limits, circuit breakers and Retry-After holds. Waiting jobs are never written.
+--
+-- A claim calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. These are
+-- functions because limits span scopes, and because state must be read in a statement after its lock is acquired.
+-- In this file, scope key 0 means all scopes, and a limit of 0 means unlimited.
+SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+
+CREATE TABLE durable.provider
+(
+    provider          text     COLLATE "C" NOT NULL,
+    concurrency       integer  NOT NULL DEFAULT 0,
+    rate              integer  NOT NULL DEFAULT 0,
+    period            interval NOT NULL DEFAULT '0',
+    scope_concurrency integer  NOT NULL DEFAULT 0,
+    scope_rate        integer  NOT NULL DEFAULT 0,
+    scope_period      interval NOT NULL DEFAULT '0',
+    failure_threshold integer  NOT NULL DEFAULT 0,
+    cooldown          interval NOT NULL DEFAULT '0',
+    account_per_scope boolean  NOT NULL DEFAULT false,
+    CONSTRAINT provider_pk PRIMARY KEY (provider)
+);
+
+COMMENT ON TABLE durable.provider IS 'Provider settings, as declared by the worker that started last.';
+
+CREATE TABLE durable.provider_contract
+(
+    contract_name text COLLATE "C" NOT NULL,
+    provider      text COLLATE "C" NOT NULL,
+    CONSTRAINT provider_contract_pk PRIMARY KEY (contract_name)
+);
+
+COMMENT ON TABLE durable.provider_contract IS
+    'The provider of each contract. It is assigned by name, so that limits also apply to jobs that are already enqueued.';
+
+CREATE TABLE durable.provider_state
+(
+    scope_key   bigint  NOT NULL,
+    provider    text    COLLATE "C" NOT NULL,
+    concurrency integer,
+    rate        integer,
+    period      interval,
+    tokens_used float8  NOT NULL DEFAULT 0,
+    charged_at  timestamptz,
+    held_until  timestamptz,
+    failures    integer NOT NULL DEFAULT 0,
+    probes      integer NOT NULL DEFAULT 0,
+    open_until  timestamptz,
+    switched_at timestamptz,
+    CONSTRAINT provider_state_pk PRIMARY KEY (scope_key, provider)
+) WITH (fillfactor = 50);
+
+COMMENT ON TABLE durable.provider_state IS 'The token bucket, hold and circuit of a provider, or of one scope within it.';
+COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, an operator''s override of the declared limit.';
+COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens that were missing from the bucket at charged_at.';
+COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
+COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
+
+CREATE TABLE durable.pause
+(
+    scope_key     bigint      NOT NULL,
+    provider      text        COLLATE "C" NOT NULL,
+    contract_name text        COLLATE "C" NOT NULL,
+    paused_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    actor         text        NOT NULL,
+    reason        text        NOT NULL,
+    CONSTRAINT pause_pk PRIMARY KEY (scope_key, provider, contract_name)
+);
+
+COMMENT ON TABLE durable.pause IS 'Jobs that match a row are not claimed. An empty name matches every provider or contract.';
+
+ALTER TABLE durable.provider_state ENABLE ROW LEVEL SECURITY;
+CREATE POLICY scope_isolation ON durable.provider_state
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+ALTER TABLE durable.pause ENABLE ROW LEVEL SECURITY;
+CREATE POLICY scope_isolation ON durable.pause
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+
+CREATE FUNCTION durable.claim_lock_key() RETURNS bigint
+    LANGUAGE sql IMMUTABLE PARALLEL SAFE
+    RETURN 7521414230330205709;
+
+COMMENT ON FUNCTION durable.claim_lock_key() IS 'Advisory lock key: shared by claims, exclusive for pauses and limit overrides.';
+
+-- A scope name cannot contain a space, so this is not the key of a scope.
+CREATE FUNCTION durable.provider_lock_key(provider text) RETURNS bigint
+    LANGUAGE sql IMMUTABLE PARALLEL SAFE
+    RETURN durable.scope_key('provider ' || provider);
+
+-- A contract without a declared provider is its own provider.
+CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS SETOF durable.pause
+    LANGUAGE sql STABLE
+BEGIN ATOMIC
+    SELECT *
+    FROM durable.pause p
+    WHERE p.scope_key IN (0, of_scope)
+      AND (p.provider IN ('', coalesce(of_provider, of_contract)) AND p.contract_name IN ('', of_contract)) IS TRUE;
+END;
+
+-- Concurrency is the number of leases, so there is no counter that a crash could leak. OFFSET 0 fixes the join order.
+CREATE FUNCTION durable.provider_leases(of_provider text) RETURNS TABLE (scope_key bigint, work_id uuid, written_by xid)
+    LANGUAGE sql STABLE
+BEGIN ATOMIC
+    SELECT d.scope_key, d.work_id, d.written_by
+    FROM durable.provider_contract m
+             JOIN durable.contract c ON c.name = m.contract_name,
+         LATERAL (SELECT x.scope_key, x.work_id, x.xmin AS written_by
+                  FROM durable.dispatch x
+                  WHERE x.state = 'leased' AND x.contract_key = c.contract_key
+                    AND x.epoch_no = (SELECT s.epoch_no FROM durable.store s)
+                  OFFSET 0) d
+    WHERE m.provider = of_provider;
+END;
+
+CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provider);
+
+-- The effective limit and the state of a provider or of one of its scopes. The bucket holds 5% of the rate and gains a
+-- token every period / (rate - burst + 1), so no interval of one period contains more than rate permits.
+CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
+    RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8, tokens_used float8,
+                   held_until timestamptz, open_until timestamptz, next_cooldown interval)
+    LANGUAGE sql STABLE
+BEGIN ATOMIC
+    SELECT l.concurrency, l.rate, l.period, b.burst, t.spacing,
+           greatest(0, least(s.tokens_used, b.burst) - date_part('epoch', moment - s.charged_at) / t.spacing),
+           s.held_until,
+           CASE WHEN p.failure_threshold > 0 AND p.account_per_scope = (of_scope <> 0) THEN s.open_until END,
+           greatest(p.cooldown, least(p.cooldown * 2 ^ least(s.probes + 1, 20), interval '15 minutes'))
+    FROM durable.provider p
+             LEFT JOIN durable.provider_state s ON s.scope_key = of_scope AND s.provider = of_provider,
+         LATERAL (SELECT coalesce(s.concurrency, CASE of_scope WHEN 0 THEN p.concurrency ELSE p.scope_concurrency END),
+                         coalesce(s.rate, CASE of_scope WHEN 0 THEN p.rate ELSE p.scope_rate END),
+                         coalesce(s.period, CASE of_scope WHEN 0 THEN p.period ELSE p.scope_period END))
+             AS l (concurrency, rate, period),
+         LATERAL (SELECT (nullif(l.rate, 0) + 19) / 20) AS b (burst),
+         LATERAL (SELECT date_part('epoch', l.period) / (l.rate - b.burst + 1)) AS t (spacing)
+    WHERE p.provider = of_provider;
+END;
+
+-- Returns the number of jobs that may be claimed now, or null if it is unlimited. If it is 0, returns the reason and,
+-- if known, the end of the wait. A claim passes lock = true and never waits for the lock.
+CREATE FUNCTION durable.provider_allowance(of_provider text, of_scope bigint, lock boolean,
+                                           OUT allowed integer, OUT reason text, OUT until timestamptz)
+    LANGUAGE plpgsql STRICT
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    moment timestamptz := clock_timestamp();
+    b      record;
+BEGIN
+    SELECT * INTO b FROM durable.provider_bucket(of_provider, of_scope, moment);
+    allowed := 0;
+    IF b.open_until > greatest(moment, b.held_until) THEN
+        reason := 'circuit_open';
+        until := b.open_until;
+    ELSIF b.held_until > moment THEN
+        reason := 'throttled';
+        until := b.held_until;
+    ELSIF b.burst - b.tokens_used < 1 THEN
+        reason := 'rate_limit';
+        until := moment + make_interval(secs => (b.tokens_used - b.burst + 1) * b.spacing);
+    ELSIF lock AND (b.concurrency > 0 OR b.rate > 0 OR b.open_until IS NOT NULL) THEN
+        IF pg_try_advisory_xact_lock(durable.provider_lock_key(of_provider)) THEN
+            SELECT * INTO allowed, reason, until FROM durable.provider_allowance(of_provider, of_scope, false);
+        ELSE
+            reason := 'locked';
+            until := moment + interval '5 milliseconds';
+        END IF;
+    ELSE
+        allowed := least(floor(b.burst - b.tokens_used), CASE WHEN b.open_until IS NOT NULL THEN 1 END);
+        IF b.concurrency > 0 THEN
+            SELECT least(allowed, greatest(0, b.concurrency - count(*))) INTO allowed
+            FROM durable.provider_leases(of_provider) l
+            WHERE of_scope IN (0, l.scope_key);
+            reason := CASE allowed WHEN 0 THEN 'concurrency_limit' END;
+        END IF;
+    END IF;
+END
+$$;
+
+-- Distributes max_jobs among the given partitions, one job per turn, within all limits. Returns a row per partition and
+-- stores the quotas in the setting durable.quotas for the claim statement. Returns nothing if flow control applies to
+-- none of the partitions. Sequential scans are enabled because they read no page of an empty table.
+CREATE FUNCTION durable.allot_claims(contracts bigint[], scopes bigint[], max_jobs integer, max_per_partition integer)
+    RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8)
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = on
+AS
+$$
+DECLARE
+    providers text[];
+    paused    boolean[]; -- true for all scopes, false for one scope, null if not paused
+    quotas    integer[];
+    any_pause boolean;
+    members   jsonb;     -- contract name to provider; read once regardless of the number of partitions
+BEGIN
+    -- Never waits, because the worker's connection may also be needed to renew leases.
+    IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) THEN
+        PERFORM set_config('durable.quotas', array_fill(0, ARRAY [cardinality(contracts)])::text, true);
+        RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8 FROM unnest(contracts);
+        RETURN;
+    END IF;
+    any_pause := EXISTS (SELECT FROM durable.pause);
+    members := (SELECT jsonb_object_agg(m.contract_name, m.provider) FROM durable.provider_contract m);
+    IF NOT any_pause AND members IS NULL THEN
+        RETURN;
+    END IF;
+    SELECT array_agg(c.provider ORDER BY p.n),
+           array_agg((SELECT bool_or(x.scope_key = 0) FROM durable.matching_pauses(c.provider, c.name, p.scope) x WHERE any_pause)
+                     ORDER BY p.n)
+    INTO providers, paused
+    FROM unnest(contracts, scopes) WITH ORDINALITY AS p (contract, scope, n)
+             LEFT JOIN LATERAL (SELECT k.name, members ->> k.name AS provider
+                                FROM durable.contract k
+                                WHERE k.contract_key = p.contract
+                                OFFSET 0) c ON true;
+    IF num_nonnulls(VARIADIC providers) + num_nonnulls(VARIADIC paused) = 0 THEN
+        RETURN;
+    END IF;
+    FOR provider, quota, reason, all_scopes, wait_seconds IN
+        WITH given AS (SELECT * FROM unnest(providers, scopes, paused) WITH ORDINALITY AS g (name, scope, pause, n)),
+             whole AS MATERIALIZED (
+                 SELECT g.name, a.*
+                 FROM (SELECT DISTINCT name FROM given WHERE pause IS NULL) g, durable.provider_allowance(g.name, 0, true) a),
+             part AS MATERIALIZED (
+                 SELECT g.*, w.allowed AS for_provider, a.allowed AS for_scope, coalesce(w.reason, a.reason) AS cause,
+                        coalesce(w.until, a.until) AS until
+                 FROM given g
+                          LEFT JOIN whole w ON w.name = g.name AND g.pause IS NULL,
+                      durable.provider_allowance(CASE WHEN w.reason IS NULL THEN w.name END, g.scope, true) a),
+             by_scope AS (
+                 SELECT p.*, turn, row_number() OVER (PARTITION BY name, scope ORDER BY turn, n) AS in_scope
+                 FROM part p, generate_series(1, max_per_partition) AS turn
+                 WHERE pause IS NULL AND cause IS NULL),
+             by_provider AS (
+                 SELECT *, row_number() OVER (PARTITION BY name ORDER BY turn, n) AS in_provider
+                 FROM by_scope
+                 WHERE (in_scope > for_scope) IS NOT TRUE),
+             allotted AS MATERIALIZED (
+                 SELECT n FROM by_provider WHERE (in_provider > for_provider) IS NOT TRUE ORDER BY turn, n LIMIT max_jobs)
+        SELECT p.name, (SELECT count(*) FROM allotted a WHERE a.n = p.n), CASE WHEN p.pause IS NULL THEN p.cause ELSE 'paused' END,
+               coalesce(p.pause, p.for_provider = 0, false), date_part('epoch', p.until - clock_timestamp())
+        FROM part p
+        ORDER BY p.n
+        LOOP
+            quotas := quotas || quota;
+            RETURN NEXT;
+        END LOOP;
+    PERFORM set_config('durable.quotas', quotas::text, true);
+END
+$$;
+
+-- Takes a token for each job that this transaction claimed. Tokens are checked before the permits are granted and taken
+-- afterward, so a slow claim cannot exceed the rate. A probe reopens the circuit, so a lost probe needs no recovery.
+CREATE FUNCTION durable.charge_claims(contracts bigint[]) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    moment constant timestamptz := clock_timestamp();
+    own constant    xid         := pg_current_xact_id_if_assigned()::xid;
+    b               record;
+BEGIN
+    FOR b IN
+        SELECT *
+        FROM (SELECT p.provider, coalesce(l.scope_key, 0) AS scope, count(*) AS jobs,
+                     min(l.scope_key) AS probe_scope, any_value(l.work_id) AS probe_id
+              FROM (SELECT DISTINCT m.provider
+                    FROM durable.contract c JOIN durable.provider_contract m ON m.contract_name = c.name
+                    WHERE c.contract_key = ANY (contracts) AND own IS NOT NULL) p,
+                   durable.provider_leases(p.provider) l
+              WHERE l.written_by = own
+              GROUP BY p.provider, ROLLUP (l.scope_key)) claimed,
+             LATERAL (SELECT * FROM durable.provider_bucket(claimed.provider, claimed.scope, moment) OFFSET 0) bucket
+        WHERE bucket.rate > 0 OR bucket.open_until <= moment
+        LOOP
+            -- The lock is already held, unless the limit was declared or the circuit opened during this claim.
+            CONTINUE WHEN NOT pg_try_advisory_xact_lock(durable.provider_lock_key(b.provider));
+            INSERT INTO durable.provider_state (scope_key, provider, tokens_used, charged_at)
+            VALUES (b.scope, b.provider, b.tokens_used + b.jobs, moment)
+            ON CONFLICT (scope_key, provider) DO UPDATE SET tokens_used = excluded.tokens_used, charged_at = moment;
+            IF b.open_until <= moment THEN
+                UPDATE durable.provider_state SET open_until = moment + b.next_cooldown, probes = probes + 1
+                WHERE scope_key = b.scope AND provider = b.provider AND open_until IS NOT NULL;
+                UPDATE durable.dispatch SET probe = true
+                WHERE scope_key = b.probe_scope AND work_id = b.probe_id;
+            END IF;
+        END LOOP;
+END
+$$;
+
+-- Makes a contract without a declared provider its own provider, so that a hold or limit can be stored for it.
+CREATE FUNCTION durable.add_default_provider(of_contract text) RETURNS void
+    LANGUAGE sql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+BEGIN ATOMIC
+    INSERT INTO durable.provider (provider) VALUES (of_contract) ON CONFLICT DO NOTHING;
+    INSERT INTO durable.provider_contract (contract_name, provider)
+    SELECT of_contract, of_contract
+    WHERE EXISTS (SELECT FROM durable.contract c WHERE c.name = of_contract)
+    ON CONFLICT DO NOTHING;
+END;
+
+-- Updates holds and circuits from the responses to current leases, before their outcomes are recorded. A response has
+-- either a Retry-After delay or a failure flag. A healthy provider causes no lock and no write.
+CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], failed boolean[],
+                                         retry_after_micros bigint[]) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET lock_timeout = '1s'
+AS
+$$
+DECLARE
+    r record;
+BEGIN
+    FOR r IN
+        SELECT g.failure, g.micros, j.*
+        FROM unnest(scopes, ids, generations, failed, retry_after_micros) WITH ORDINALITY AS g (scope, id, generation, failure, micros, n),
+             LATERAL (SELECT d.leased_at, coalesce(p.provider, c.name) AS provider, p.failure_threshold, p.cooldown,
+                             CASE WHEN p.account_per_scope THEN d.scope_key ELSE 0 END AS account
+                      FROM durable.dispatch d
+                               JOIN durable.contract c USING (contract_key)
+                               LEFT JOIN durable.provider_contract m ON m.contract_name = c.name
+                               LEFT JOIN durable.provider p USING (provider)
+                      WHERE d.scope_key = g.scope AND d.work_id = g.id
+                        AND (d.state = 'leased' AND d.lease_generation = g.generation) IS TRUE
+                      OFFSET 0) j
+        WHERE g.micros IS NOT NULL OR j.failure_threshold > 0
+        ORDER BY j.provider, g.n
+        LOOP
+            CONTINUE WHEN r.micros IS NULL AND NOT r.failure AND NOT EXISTS (
+                SELECT FROM durable.provider_state WHERE scope_key = r.account AND provider = r.provider AND failures > 0);
+            PERFORM pg_advisory_xact_lock(durable.provider_lock_key(r.provider));
+            IF r.failure_threshold IS NULL THEN
+                PERFORM durable.add_default_provider(r.provider);
+            END IF;
+            INSERT INTO durable.provider_state (scope_key, provider) VALUES (r.account, r.provider) ON CONFLICT DO NOTHING;
+            IF r.micros IS NOT NULL THEN
+                UPDATE durable.provider_state
+                SET held_until = greatest(held_until, clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
+                WHERE scope_key = r.account AND provider = r.provider;
+            ELSIF r.failure THEN
+                UPDATE durable.provider_state
+                SET failures    = failures + 1,
+                    open_until  = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() + r.cooldown END,
+                    switched_at = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() ELSE switched_at END
+                WHERE scope_key = r.account AND provider = r.provider AND open_until IS NULL AND (r.leased_at < switched_at) IS NOT TRUE;
+            ELSE
+                UPDATE durable.provider_state
+                SET failures = 0, probes = 0, open_until = NULL,
+                    switched_at = CASE WHEN open_until IS NULL THEN switched_at ELSE clock_timestamp() END
+                WHERE scope_key = r.account AND provider = r.provider AND (r.leased_at < switched_at) IS NOT TRUE;
+            END IF;
+        END LOOP;
+EXCEPTION
+    -- A stalled lock holder must not keep outcomes from being recorded. Later responses repeat the information.
+    WHEN lock_not_available THEN NULL;
+END
+$$;
+
+-- Returns the longest wait that flow control imposes on the jobs of a contract in a scope, if any.
+CREATE FUNCTION durable.current_wait(of_contract text, of_scope bigint) RETURNS TABLE (reason text, until timestamptz)
+    LANGUAGE sql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+BEGIN ATOMIC
+    SELECT w.reason, w.until
+    FROM (SELECT (SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = of_contract)) AS p (name),
+         LATERAL (SELECT 'paused', NULL FROM durable.matching_pauses(p.name, of_contract, of_scope)
+                  UNION ALL
+                  SELECT a.reason, a.until
+                  FROM unnest(ARRAY [0, of_scope]) AS scope, durable.provider_allowance(p.name, scope, false) a
+                  WHERE a.allowed = 0) AS w (reason, until)
+    ORDER BY w.reason <> 'paused', w.until DESC NULLS LAST
+    LIMIT 1;
+END;
+
+-- Returns each provider, followed by those of its scopes that have an override, a hold or an open circuit.
+CREATE FUNCTION durable.list_providers()
+    RETURNS TABLE (provider text, scope_id text, contracts text[], concurrency integer, rate integer, period interval,
+                   overridden boolean, running integer, reason text, until timestamptz)
+    LANGUAGE sql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET jit = off
+BEGIN ATOMIC
+    SELECT k.provider, (SELECT o.scope_id FROM durable.scope o WHERE o.scope_key = k.scope),
+           ARRAY(SELECT m.contract_name FROM durable.provider_contract m WHERE m.provider = k.provider ORDER BY 1),
+           b.concurrency, b.rate, b.period,
+           EXISTS (SELECT FROM durable.provider_state s WHERE s.scope_key = k.scope AND s.provider = k.provider AND s.rate IS NOT NULL),
+           (SELECT count(*)::integer FROM durable.provider_leases(k.provider) l WHERE k.scope IN (0, l.scope_key)),
+           CASE WHEN x.paused THEN 'paused' ELSE a.reason END, CASE WHEN NOT x.paused THEN a.until END
+    FROM (SELECT m.provider, 0 FROM durable.provider_contract m
+          UNION
+          SELECT s.provider, s.scope_key FROM durable.provider_state s
+          WHERE s.rate IS NOT NULL OR s.open_until IS NOT NULL OR s.held_until > now()) AS k (provider, scope),
+         durable.provider_bucket(k.provider, k.scope, now()) b,
+         durable.provider_allowance(k.provider, k.scope, false) a,
+         LATERAL (SELECT EXISTS (SELECT FROM durable.matching_pauses(k.provider, '', k.scope))) AS x (paused)
+    ORDER BY 1, 2 NULLS FIRST;
+END;
+
+CREATE VIEW durable.all_pauses AS
+SELECT nullif(p.provider, '') AS provider, nullif(p.contract_name, '') AS contract_name, s.scope_id, p.paused_at, p.actor, p.reason
+FROM durable.pause p
+         LEFT JOIN durable.scope s USING (scope_key);
+
+COMMENT ON VIEW durable.all_pauses IS 'The pauses of all scopes. For operators.';
+
+REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
+REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -1,0 +1,33 @@
+package dev.handofffence.internal.dispatch;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one claim.
+ *
+ * @param allotments one per requested partition, in order; empty if flow control applies to none
+ */
+public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
+
+  /**
+   * The decision of flow control for one partition.
+   *
+   * @param provider the provider of the contract, or null if it has none
+   * @param quota the maximum number of jobs that the claim could take
+   * @param reason why the partition must wait, or null if it need not
+   * @param allScopes whether the wait applies to all scopes
+   * @param waitSeconds the length of the wait, or null if it is unknown
+   */
+  public record Allotment(
+      @Nullable String provider,
+      int quota,
+      @Nullable String reason,
+      boolean allScopes,
+      @Nullable Double waitSeconds) {
+
+    public boolean isPaused() {
+      return "paused".equals(reason);
+    }
+  }
+}

@@ -1,0 +1,12 @@
+package dev.handofffence.internal.dispatch;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an attempt observed about the health of its provider.
+ *
+ * @param failed whether the send counts as a failure for the circuit breaker
+ * @param retryAfter how long to hold the provider, or null; a hold does not affect the circuit
+ */
+public record ProviderResponse(Claim claim, boolean failed, @Nullable Duration retryAfter) {}

@@ -1,0 +1,108 @@
+package dev.handofffence.internal.dispatch;
+
+import static dev.handofffence.generated.Tables.PROVIDER;
+import static dev.handofffence.generated.Tables.PROVIDER_CONTRACT;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+
+import dev.handofffence.Provider;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.StoreSql;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** Stores provider declarations, and the responses that affect holds and circuit breakers. */
+final class ProviderSql {
+
+  private static final Param<String> NAME = param("provider", SQLDataType.CLOB);
+  private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.CLOB);
+  private static final LimitSql LIMIT = LimitSql.named("limit");
+  private static final LimitSql SCOPE_LIMIT = LimitSql.named("scope_limit");
+  private static final Param<Integer> THRESHOLD = param("threshold", SQLDataType.INTEGER);
+  private static final Param<Long> COOLDOWN = param("cooldown", SQLDataType.BIGINT);
+  private static final Param<Boolean> PER_SCOPE = param("per_scope", SQLDataType.BOOLEAN);
+  private static final Condition IS_USABLE = StoreSql.epochNo().isNotNull();
+
+  static final Script DECLARE =
+      Script.of(
+          PreambleSql.ENTER,
+          StoreSql.READ,
+          Statement.of(
+              insertInto(PROVIDER, PROVIDER.PROVIDER_)
+                  .select(select(NAME).where(IS_USABLE))
+                  .onConflictDoNothing()),
+          Statement.of(
+              update(PROVIDER)
+                  .set(PROVIDER.CONCURRENCY, LIMIT.concurrency())
+                  .set(PROVIDER.RATE, LIMIT.rate())
+                  .set(PROVIDER.PERIOD, LIMIT.period())
+                  .set(PROVIDER.SCOPE_CONCURRENCY, SCOPE_LIMIT.concurrency())
+                  .set(PROVIDER.SCOPE_RATE, SCOPE_LIMIT.rate())
+                  .set(PROVIDER.SCOPE_PERIOD, SCOPE_LIMIT.period())
+                  .set(PROVIDER.FAILURE_THRESHOLD, THRESHOLD)
+                  .set(PROVIDER.COOLDOWN, Times.ofMicros(COOLDOWN))
+                  .set(PROVIDER.ACCOUNT_PER_SCOPE, PER_SCOPE)
+                  .where(PROVIDER.PROVIDER_.eq(NAME))
+                  .and(IS_USABLE)),
+          Statement.of(
+              insertInto(
+                      PROVIDER_CONTRACT,
+                      PROVIDER_CONTRACT.CONTRACT_NAME,
+                      PROVIDER_CONTRACT.PROVIDER)
+                  .select(select(CONTRACT_NAME, NAME).where(IS_USABLE))
+                  .onConflict(PROVIDER_CONTRACT.CONTRACT_NAME)
+                  .doUpdate()
+                  .set(PROVIDER_CONTRACT.PROVIDER, NAME)));
+
+  /** The columns are the arguments of {@code record_responses()}, in order. */
+  static final ArrayTable<ProviderResponse> RESPONSES =
+      new ArrayTable<>(
+          List.<ArrayColumn<ProviderResponse, ?>>of(
+              ArrayColumn.of(
+                  "response", "scope_key", SQLDataType.BIGINT, r -> r.claim().scopeKey()),
+              ArrayColumn.of("response", "work_id", SQLDataType.UUID, r -> r.claim().workId()),
+              ArrayColumn.of(
+                  "response", "generation", SQLDataType.INTEGER, r -> r.claim().leaseGeneration()),
+              ArrayColumn.of("response", "failed", SQLDataType.BOOLEAN, ProviderResponse::failed),
+              ArrayColumn.of(
+                  "response",
+                  "retry_after",
+                  SQLDataType.BIGINT,
+                  r -> ArrayColumn.micros(r.retryAfter()))));
+
+  static final Script RECORD_RESPONSES =
+      Script.of(
+          PreambleSql.ENTER,
+          Statement.of(
+              select(
+                      StoreSql.call(
+                          "record_responses",
+                          RESPONSES.columns().stream()
+                              .map(ArrayColumn::parameter)
+                              .toArray(Field<?>[]::new)))
+                  .where(IS_USABLE)));
+
+  private ProviderSql() {}
+
+  static Binds bind(Binds binds, String contract, Provider provider) {
+    LIMIT.bind(binds, provider.limit());
+    SCOPE_LIMIT.bind(binds, provider.limitPerScope());
+    return binds
+        .set(NAME, provider.name())
+        .set(CONTRACT_NAME, contract)
+        .set(THRESHOLD, provider.failureThreshold())
+        .set(COOLDOWN, TimeUnit.MICROSECONDS.convert(provider.cooldown()))
+        .set(PER_SCOPE, provider.hasAccountPerScope());
+  }
+}

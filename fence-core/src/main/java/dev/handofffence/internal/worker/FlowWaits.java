@@ -1,0 +1,104 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.internal.dispatch.ClaimBatch;
+import dev.handofffence.internal.dispatch.Partition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Remembers which partitions flow control has refused, so that a worker does not spin on them. This
+ * is only a cache: the database enforces every limit and pause. Only {@link #hasProvider} and
+ * {@link #release} are thread-safe.
+ */
+final class FlowWaits {
+
+  /** Every wait is rechecked at this interval, because another process may have ended it. */
+  private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Lengthens the interval for scopes when hundreds of them wait. */
+  private static final long RECHECK_NANOS_PER_SCOPE = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private static final long ALL_SCOPES = 0;
+
+  private final Map<Long, String> providers = new ConcurrentHashMap<>();
+  private final Set<Partition> released = ConcurrentHashMap.newKeySet();
+  private final Map<Key, Long> waitUntil = new HashMap<>();
+
+  private sealed interface Key {}
+
+  private record Paused(long contractKey, long scopeKey) implements Key {}
+
+  private record Limited(String provider, long scopeKey) implements Key {}
+
+  /** Whether a claim has shown that the contract belongs to a provider. */
+  boolean hasProvider(long contractKey) {
+    return providers.containsKey(contractKey);
+  }
+
+  /** Reports the end of a lease. Returns whether that may allow another claim. */
+  boolean release(Partition partition) {
+    return hasProvider(partition.contractKey()) && released.add(partition);
+  }
+
+  /** Whether a lease has ended since the last {@link #refresh}. */
+  boolean hasReleases() {
+    return !released.isEmpty();
+  }
+
+  /** Whether any partition waits for a reason other than a pause. */
+  boolean isLimited() {
+    return waitUntil.keySet().stream().anyMatch(Limited.class::isInstance);
+  }
+
+  void record(Partition partition, ClaimBatch.Allotment allotment, long now) {
+    String provider = allotment.provider();
+    if (provider != null) {
+      providers.put(partition.contractKey(), provider);
+    }
+    if (allotment.reason() != null) {
+      long scope = allotment.allScopes() ? ALL_SCOPES : partition.scopeKey();
+      long recheck =
+          Math.max(
+              RECHECK_NANOS,
+              allotment.allScopes() ? 0 : RECHECK_NANOS_PER_SCOPE * waitUntil.size());
+      Double seconds = allotment.waitSeconds();
+      waitUntil.put(
+          allotment.isPaused()
+              ? new Paused(partition.contractKey(), scope)
+              : limited(partition, scope),
+          now + (seconds == null ? recheck : Math.min(recheck, (long) (seconds * 1e9))));
+    }
+  }
+
+  /** Removes the waits that have expired, or that a finished attempt may have ended. */
+  void refresh(long now) {
+    for (Partition partition : Set.copyOf(released)) {
+      released.remove(partition);
+      waitUntil.remove(limited(partition, ALL_SCOPES));
+      waitUntil.remove(limited(partition, partition.scopeKey()));
+    }
+    waitUntil.values().removeIf(until -> until - now <= 0);
+  }
+
+  boolean isWaiting(Partition partition) {
+    return !waitUntil.isEmpty()
+        && (isWaiting(partition, ALL_SCOPES) || isWaiting(partition, partition.scopeKey()));
+  }
+
+  private boolean isWaiting(Partition partition, long scope) {
+    return waitUntil.containsKey(limited(partition, scope))
+        || waitUntil.containsKey(new Paused(partition.contractKey(), scope));
+  }
+
+  private Limited limited(Partition partition, long scope) {
+    return new Limited(providers.getOrDefault(partition.contractKey(), ""), scope);
+  }
+
+  /** Returns the time until the first wait ends, or {@link Long#MAX_VALUE} if there is none. */
+  long nanosUntilNext(long now) {
+    return waitUntil.values().stream().mapToLong(until -> until - now).min().orElse(Long.MAX_VALUE);
+  }
+}

@@ -1,0 +1,29 @@
+package dev.handofffence.operator;
+
+import dev.handofffence.Limit;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A snapshot of a provider, or of one scope within it.
+ *
+ * @param target the provider name, and the scope if this snapshot describes only one
+ * @param contracts the names of the provider's contracts
+ * @param limit the effective limit of the target
+ * @param overridden whether an operator has overridden the declared limit
+ * @param running the number of leased jobs
+ * @param waiting why no job of the target can be claimed now, or empty if one can
+ */
+public record ProviderView(
+    FlowTarget target,
+    List<String> contracts,
+    Limit limit,
+    boolean overridden,
+    int running,
+    Optional<FlowWait> waiting) {
+
+  /** {@return the provider name} */
+  public String name() {
+    return target.provider().orElseThrow();
+  }
+}

@@ -1,0 +1,126 @@
+package dev.handofffence.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.RunResult;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+
+/** A store with helpers to run jobs and to move flow control's clock. */
+final class FlowFixture implements AutoCloseable {
+
+  static final AuditInfo AUDIT = AuditInfo.reason("outage");
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
+  static final Duration DAY = Duration.ofDays(1);
+  static final WorkExit<String> OK = WorkExit.succeeded("receipt");
+
+  final Store store = new Store();
+  final WorkOperator operator = store.operator();
+  private final WorkQueue queue = store.queue();
+
+  static WorkContract<String, String> contract() {
+    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+  }
+
+  /** Returns an executor that performs a real handoff and then calls the provider. */
+  static WorkExecutor<String, String> sending(
+      WorkContract<String, String> contract, Body<String, String> provider) {
+    return new Application.Executor<>(
+        contract,
+        work -> {
+          List<WorkExit<String>> response = new ArrayList<>();
+          WorkExit<String> exit =
+              work.handOff(tx -> true)
+                  .thenSend(
+                      key -> {
+                        response.add(provider.run(work));
+                        return "sent";
+                      });
+          return response.isEmpty() ? exit : response.get(0);
+        });
+  }
+
+  void enqueue(WorkContract<String, String> contract, int jobsPerScope, String... scopes) {
+    for (String scope : scopes) {
+      WorkRows.of(store.database, contract).in(scope).write(jobsPerScope);
+    }
+  }
+
+  Worker.Builder worker(WorkContract<String, String> contract, Body<String, String> provider) {
+    return Worker.builder(queue)
+        .dispatcher(store.database.dispatcher())
+        .concurrency(8)
+        .register(sending(contract, provider));
+  }
+
+  /** Runs all claimable jobs and returns the scope of each call that the provider received. */
+  List<String> run(WorkContract<String, String> contract, WorkExit<String> response) {
+    return run(contract, response, 1_000);
+  }
+
+  List<String> run(WorkContract<String, String> contract, WorkExit<String> response, int maxJobs) {
+    List<String> calls = new CopyOnWriteArrayList<>();
+    RunResult result =
+        worker(
+                contract,
+                work -> {
+                  calls.add(work.scope());
+                  return response;
+                })
+            .runOnce(maxJobs, TIMEOUT);
+    assertThat(result.stoppedBy()).isEmpty();
+    return calls;
+  }
+
+  List<WorkView> ready(WorkContract<?, ?> contract) {
+    return operator.list(WorkFilter.byState(WorkState.READY).withContract(contract.name()), 1_000);
+  }
+
+  FlowWait waiting(WorkContract<?, ?> contract) {
+    return operator.waiting(ready(contract).get(0)).orElseThrow();
+  }
+
+  List<ProviderView> provider(String name) {
+    return operator.providers().stream().filter(each -> each.name().equals(name)).toList();
+  }
+
+  void pass(Duration time) {
+    store.database.execute(
+        """
+        UPDATE durable.provider_state
+        SET charged_at = charged_at - t, held_until = held_until - t, open_until = open_until - t, switched_at = switched_at - t
+        FROM (SELECT interval '%s') AS passed (t)
+        """
+            .formatted(time));
+  }
+
+  static void until(Callable<Boolean> condition) {
+    Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(20)).until(condition);
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

@@ -1,0 +1,151 @@
+package dev.handofffence.flow;
+
+import static dev.handofffence.flow.FlowFixture.AUDIT;
+import static dev.handofffence.flow.FlowFixture.DAY;
+import static dev.handofffence.flow.FlowFixture.OK;
+import static dev.handofffence.flow.FlowFixture.TIMEOUT;
+import static dev.handofffence.flow.FlowFixture.contract;
+import static dev.handofffence.flow.FlowFixture.sending;
+import static dev.handofffence.flow.FlowFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait.Reason;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** Concurrency and rate limits. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class LimitTest {
+
+  @AutoClose private final FlowFixture flow = new FlowFixture();
+
+  @Test
+  void concurrency_spansWorkersAndContracts_andBindsWorkersThatDoNotDeclareIt() throws Exception {
+    Provider provider =
+        Provider.named("slow").limit(Limit.concurrency(3)).limitPerScope(Limit.concurrency(2));
+    var first = contract().provider(provider);
+    var second = contract();
+    flow.run(second.provider(provider), OK);
+    CountDownLatch respond = new CountDownLatch(1);
+    Body<String, String> blocking =
+        work -> {
+          respond.await();
+          return OK;
+        };
+    flow.enqueue(first, 4, "a");
+    var one = Background.start(() -> flow.worker(first, blocking).runOnce(100, TIMEOUT));
+    until(() -> flow.provider("slow").get(0).running() == 2);
+    flow.enqueue(second, 1, "a");
+    assertThat(flow.run(second, OK)).isEmpty();
+    flow.enqueue(first, 4, "b");
+    until(() -> flow.provider("slow").get(0).running() == 3);
+    flow.enqueue(second, 1, "c");
+
+    assertThat(flow.run(second, OK)).isEmpty();
+    assertThat(flow.waiting(second).reason()).isEqualTo(Reason.CONCURRENCY_LIMIT);
+
+    respond.countDown();
+    one.result();
+    assertThat(flow.ready(first)).isEmpty();
+    assertThat(flow.run(second, OK)).hasSize(2);
+  }
+
+  @Test
+  void backlog_usesNinetyPercentOfTheRate_inEqualShares() {
+    var contract =
+        contract().provider(Provider.named("daily").limit(Limit.rate(100, Duration.ofDays(24))));
+    flow.enqueue(contract, 60, "a", "b", "c");
+    Map<String, Integer> calls = new ConcurrentHashMap<>();
+    Worker.Builder worker =
+        flow.worker(
+            contract,
+            work -> {
+              calls.merge(work.scope(), 1, Integer::sum);
+              return OK;
+            });
+    for (int day = 0; day < 24; day++) {
+      flow.pass(DAY);
+      worker.runOnce(1_000, TIMEOUT);
+    }
+
+    assertThat(calls.values()).containsExactlyInAnyOrder(33, 32, 32);
+    assertThat(flow.waiting(contract).reason()).isEqualTo(Reason.RATE_LIMIT);
+    assertThat(flow.waiting(contract).until()).isPresent();
+  }
+
+  @Test
+  void singleSlot_rotatesThroughAllScopes() {
+    var contract = contract().provider(Provider.named("single").limit(Limit.concurrency(1)));
+    WorkRows.of(flow.store.database, contract).inScopes("'s' || n % 11").write(44);
+
+    assertThat(flow.run(contract, OK, 11)).hasSize(11).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void override_survivesDeployments_untilReset() {
+    var contract = contract().provider(Provider.named("mail").limitPerScope(Limit.rate(1, DAY)));
+    FlowTarget vip = FlowTarget.ofProvider("mail").inScope("a");
+    Limit higher = Limit.concurrency(5).andRate(60, Duration.ofDays(30));
+    flow.enqueue(contract, 9, "a", "b");
+    assertThat(flow.run(contract, OK)).containsExactlyInAnyOrder("a", "b");
+
+    flow.operator.overrideLimit(vip, higher, AUDIT);
+    assertThat(flow.run(contract, OK)).containsExactly("a", "a");
+    assertThat(flow.provider("mail"))
+        .filteredOn(ProviderView::overridden)
+        .extracting(ProviderView::limit)
+        .containsExactly(higher);
+
+    assertThat(flow.operator.resetLimit(vip, AUDIT)).isTrue();
+    flow.pass(DAY);
+    assertThat(flow.run(contract, OK)).containsExactlyInAnyOrder("a", "b");
+    assertThat(flow.run(contract.provider(Provider.named("mail")), OK)).hasSize(12);
+  }
+
+  @Test
+  void contractWithoutProvider_canBeLimitedByAnOperator() {
+    var contract = contract();
+    flow.enqueue(contract, 3, "a");
+    flow.operator.overrideLimit(FlowTarget.ofProvider(contract.name()), Limit.rate(1, DAY), AUDIT);
+
+    assertThat(flow.run(contract, OK)).hasSize(1);
+  }
+
+  @Test
+  void invalidSettings_areRejectedWhereTheyAreDeclared() {
+    Provider provider = Provider.named("p");
+    assertThatThrownBy(() -> Limit.concurrency(0))
+        .hasMessageContainingAll("DUR100", "was 0", "Limit.none()", "pause()");
+    assertThatThrownBy(() -> Limit.rate(-1, DAY)).hasMessageContaining("rate must be positive");
+    assertThatThrownBy(() -> Limit.rate(1, Duration.ZERO))
+        .hasMessageContaining("period must be between");
+    assertThatThrownBy(() -> Limit.rate(1, DAY).andRate(2, DAY))
+        .hasMessageContaining("only one rate");
+    assertThatThrownBy(() -> Provider.named("my provider")).hasMessageContaining("provider name");
+    assertThatThrownBy(() -> provider.circuitBreaker(0, TIMEOUT))
+        .hasMessageContaining("failureThreshold");
+    assertThatThrownBy(() -> provider.circuitBreaker(1, DAY)).hasMessageContaining("cooldown");
+    assertThatThrownBy(() -> flow.operator.resetLimit(FlowTarget.ofScope("a"), AUDIT))
+        .hasMessageContaining("ofProvider");
+    assertThat(provider).isEqualTo(Provider.named("p")).hasSameHashCodeAs(Provider.named("p"));
+    Worker.Builder conflicting =
+        flow.worker(contract().provider(provider), work -> OK)
+            .register(
+                sending(contract().provider(provider.limit(Limit.concurrency(1))), work -> OK));
+    assertThatThrownBy(conflicting::start).hasMessageContaining("share one Provider constant");
+  }
+}

@@ -1,0 +1,179 @@
+package dev.handofffence.flow;
+
+import static dev.handofffence.flow.FlowFixture.AUDIT;
+import static dev.handofffence.flow.FlowFixture.DAY;
+import static dev.handofffence.flow.FlowFixture.OK;
+import static dev.handofffence.flow.FlowFixture.TIMEOUT;
+import static dev.handofffence.flow.FlowFixture.contract;
+import static dev.handofffence.flow.FlowFixture.sending;
+import static dev.handofffence.flow.FlowFixture.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Provider;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.Billing;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.FlowWait.Reason;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.Worker;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** Pausing and resuming providers, contracts and scopes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class PauseTest {
+
+  @AutoClose private final FlowFixture flow = new FlowFixture();
+
+  @Test
+  void pause_stopsOnlyItsTarget_untilResumed() {
+    Provider bank = Provider.named("bank");
+    var debit = contract().provider(bank);
+    var credit = contract().provider(bank);
+    flow.run(debit, OK);
+    Map<FlowTarget, String> stillRunning =
+        Map.of(
+            FlowTarget.ofProvider("bank"),
+            "[][]",
+            FlowTarget.ofProvider("bank").inScope("a"),
+            "[b][]",
+            FlowTarget.ofContract(debit.name()),
+            "[][a]",
+            FlowTarget.ofContract(debit.name()).inScope("a"),
+            "[b][a]",
+            FlowTarget.ofScope("b"),
+            "[a][a]");
+    stillRunning.forEach(
+        (target, expected) -> {
+          flow.enqueue(debit, 1, "a", "b");
+          flow.enqueue(credit, 1, "a");
+          assertThat(flow.operator.pause(target, AUDIT)).isTrue();
+
+          assertThat(flow.run(debit, OK).toString() + flow.run(credit, OK))
+              .as("%s", target)
+              .isEqualTo(expected);
+          assertThat(flow.waiting(debit)).isEqualTo(new FlowWait(Reason.PAUSED, Optional.empty()));
+          assertThat(flow.operator.pauses()).extracting(PauseView::target).contains(target);
+
+          assertThat(flow.operator.resume(target, AUDIT)).isTrue();
+          flow.run(debit, OK);
+          flow.run(credit, OK);
+          assertThat(flow.ready(debit)).isEmpty();
+        });
+  }
+
+  @Test
+  void pause_waitsForAClaimInProgress() throws Exception {
+    var contract = contract();
+    flow.enqueue(contract, 2, "a");
+    try (CompetingTransaction other = CompetingTransaction.open(flow.store.database)) {
+      other.execute("LOCK durable.permit IN SHARE MODE");
+      var run = Background.start(() -> flow.run(contract, OK, 1));
+      Waits.untilWaiting(flow.store.database, 1);
+      var pause =
+          Background.start(
+              () -> flow.operator.pause(FlowTarget.ofProvider(contract.name()), AUDIT));
+      Waits.untilWaiting(flow.store.database, 2);
+      other.commit();
+
+      assertThat(pause.result()).isTrue();
+      assertThat(flow.ready(contract)).hasSize(1);
+      assertThat(run.result()).hasSize(1);
+    }
+    assertThat(flow.run(contract, OK)).isEmpty();
+  }
+
+  @Test
+  void claim_takesNothingWhileAPauseIsCommitting() throws SQLException {
+    var contract = contract();
+    flow.enqueue(contract, 1, "a");
+    try (CompetingTransaction pause = CompetingTransaction.open(flow.store.database)) {
+      pause.execute("SELECT pg_advisory_xact_lock(durable.claim_lock_key())");
+      assertThat(flow.run(contract, OK)).isEmpty();
+    }
+    assertThat(flow.run(contract, OK)).hasSize(1);
+  }
+
+  @Test
+  void weekLongPause_usesNeitherAttemptsNorTheRetryWindow() {
+    var contract = contract().retryPolicy(RetryPolicy.during(DAY));
+    Billing billing = new Billing(flow.store);
+    flow.enqueue(contract, 1, billing.scope);
+    flow.run(contract, WorkExit.retryBeforeEffect("http_503"), 1);
+    flow.operator.pause(FlowTarget.ofScope(billing.scope), AUDIT);
+    billing.pass(Duration.ofDays(7));
+    assertThat(flow.run(contract, OK)).isEmpty();
+    flow.operator.resume(FlowTarget.ofScope(billing.scope), AUDIT);
+
+    flow.run(contract, WorkExit.retryBeforeEffect("http_503"), 1);
+
+    assertThat(flow.ready(contract)).extracting(WorkView::attempt).containsExactly(2);
+  }
+
+  @Test
+  void runningWorker_servesOtherContracts_andNoticesResume() {
+    var paused = contract();
+    var other = contract();
+    flow.enqueue(paused, 1, "a");
+    WorkRows.of(flow.store.database, paused).inScopes("'many-' || n").write(20);
+    flow.operator.pause(FlowTarget.ofContract(paused.name()), AUDIT);
+    flow.enqueue(other, 3, "a");
+    try (Worker worker =
+        flow.worker(paused, work -> OK).register(sending(other, work -> OK)).start()) {
+      until(() -> flow.ready(other).isEmpty());
+      assertThat(flow.ready(paused)).hasSize(21);
+      flow.operator.resume(FlowTarget.ofContract(paused.name()), AUDIT);
+      until(() -> flow.ready(paused).isEmpty());
+      assertThat(worker.drain(TIMEOUT)).isTrue();
+    }
+  }
+
+  @Test
+  void repeatedCommand_doesNotPauseAgain() {
+    var contract = contract();
+    flow.enqueue(contract, 1, "a");
+    FlowTarget target = FlowTarget.ofContract(contract.name());
+    AuditInfo ticket = AUDIT.commandId("INC-1");
+    assertThat(flow.operator.pause(target, ticket)).isTrue();
+    assertThat(flow.operator.pause(target, AUDIT)).isFalse();
+    assertThat(flow.operator.pauses().toString())
+        .contains(contract.name())
+        .doesNotContain("outage");
+    assertThat(flow.operator.resume(target, ticket)).isTrue();
+
+    assertThat(flow.operator.pause(target, ticket)).isFalse();
+    assertThatThrownBy(() -> flow.operator.pause(target, ticket.actor("bob")))
+        .hasMessageContaining("DUR102");
+    assertThat(flow.operator.waiting(flow.ready(contract).get(0))).isEmpty();
+  }
+
+  @Test
+  void unknownTarget_isRejected() {
+    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofProvider("strpie"), AUDIT))
+        .hasMessageContainingAll("DUR145", "strpie");
+    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofContract("none"), AUDIT))
+        .hasMessageContaining("DUR145");
+    assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofScope("none"), AUDIT))
+        .hasMessageContaining("DUR113");
+    assertThatThrownBy(() -> flow.operator.dryRun().pause(FlowTarget.ofScope("a"), AUDIT))
+        .hasMessageContaining("dry run");
+    assertThatThrownBy(() -> new FlowTarget(Optional.of("a"), Optional.of("b"), Optional.empty()))
+        .hasMessageContaining("not both");
+    assertThatThrownBy(() -> new FlowTarget(Optional.empty(), Optional.empty(), Optional.empty()))
+        .hasMessageContaining("specify");
+  }
+}

@@ -1,0 +1,111 @@
+package dev.handofffence.internal.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Explores all interleavings of three claims, crashes, outcomes and a pause under a limit of one.
+ * The main model has a single job, for which flow control only delays a claim.
+ */
+class FlowControlTest {
+
+  enum Safeguard {
+    CLAIM_LOCK,
+    PAUSE_IS_READ_AFTER_LOCK,
+    PROVIDER_LOCK,
+    LEASES_ARE_COUNTED_AFTER_LOCK
+  }
+
+  private enum Step {
+    IDLE,
+    LOCK_CLAIMS,
+    READ_PAUSE,
+    LOCK_PROVIDER,
+    COUNT_LEASES,
+    COMMIT
+  }
+
+  /** The index of each worker's last completed step, and the committed rows. */
+  private record Cluster(List<Integer> workers, int leases, boolean paused) {
+
+    Cluster move(int worker, int step, int newLeases) {
+      List<Integer> moved = new ArrayList<>(workers);
+      moved.set(worker, step);
+      return new Cluster(moved, leases + newLeases, paused);
+    }
+  }
+
+  private final Set<Safeguard> safeguards = EnumSet.allOf(Safeguard.class);
+  private final List<Step> steps = Arrays.asList(Step.values());
+  private final Deque<Cluster> pending = new ArrayDeque<>();
+  private boolean violated;
+
+  @Test
+  void allSafeguards_enforceTheLimitAndThePause() {
+    search();
+    assertThat(violated).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void everySafeguard_isNecessary(Safeguard removed) {
+    safeguards.remove(removed);
+    if (removed == Safeguard.PAUSE_IS_READ_AFTER_LOCK) {
+      Collections.swap(steps, 1, 2);
+    } else if (removed == Safeguard.LEASES_ARE_COUNTED_AFTER_LOCK) {
+      Collections.swap(steps, 3, 4);
+    }
+    search();
+    assertThat(violated).isTrue();
+  }
+
+  private void search() {
+    Set<Cluster> seen = new HashSet<>();
+    pending.add(new Cluster(List.of(0, 0, 0), 0, false));
+    while (!pending.isEmpty() && !violated) {
+      Cluster now = pending.remove();
+      if (seen.add(now)) {
+        pending.add(new Cluster(now.workers, Math.max(0, now.leases - 1), now.paused));
+        if (!isHeld(now, Safeguard.CLAIM_LOCK, Step.LOCK_CLAIMS)) {
+          pending.add(new Cluster(now.workers, now.leases, !now.paused));
+        }
+        IntStream.range(0, 3).forEach(worker -> advance(now, worker));
+      }
+    }
+  }
+
+  private void advance(Cluster now, int worker) {
+    pending.add(now.move(worker, 0, 0)); // crashes or is refused
+    int next = now.workers.get(worker) + 1;
+    boolean proceeds =
+        switch (steps.get(next)) {
+          case READ_PAUSE -> !now.paused;
+          case LOCK_PROVIDER -> !isHeld(now, Safeguard.PROVIDER_LOCK, Step.LOCK_PROVIDER);
+          case COUNT_LEASES -> now.leases == 0;
+          default -> true;
+        };
+    if (steps.get(next) == Step.COMMIT) {
+      violated |= now.paused || now.leases > 0;
+      pending.add(now.move(worker, 0, 1));
+    } else if (proceeds) {
+      pending.add(now.move(worker, next, 0));
+    }
+  }
+
+  private boolean isHeld(Cluster now, Safeguard lock, Step acquiredBy) {
+    return safeguards.contains(lock) && Collections.max(now.workers) >= steps.indexOf(acquiredBy);
+  }
+}

@@ -1,0 +1,186 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Commands for pauses and provider limits. */
+@Command(
+    name = "flow",
+    description = "Pauses and resumes jobs, and manages provider limits.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      FlowCommands.Status.class,
+      FlowCommands.Pause.class,
+      FlowCommands.Resume.class,
+      FlowCommands.SetLimit.class
+    })
+final class FlowCommands {
+
+  private FlowCommands() {}
+
+  static String reason(FlowWait wait) {
+    return wait.reason().name().toLowerCase(Locale.ROOT);
+  }
+
+  @Command(name = "status", description = "Lists providers with their limits, and active pauses.")
+  static final class Status extends StoreCommand {
+
+    @Override
+    public Integer call() {
+      Rows providers =
+          Rows.of(
+              "provider",
+              "scope",
+              "limit",
+              "overridden",
+              "running",
+              "waiting",
+              "until",
+              "contracts");
+      for (ProviderView each : operator().providers()) {
+        providers.add(
+            each.name(),
+            each.target().scope(),
+            each.limit(),
+            each.overridden(),
+            each.running(),
+            each.waiting().map(FlowCommands::reason),
+            each.waiting().flatMap(FlowWait::until),
+            String.join(" ", each.contracts()));
+      }
+      Rows pauses = Rows.of("paused", "provider", "contract", "scope", "actor", "reason");
+      for (PauseView each : operator().pauses()) {
+        FlowTarget target = each.target();
+        pauses.add(
+            each.pausedAt(),
+            target.provider(),
+            target.contract(),
+            target.scope(),
+            each.actor(),
+            each.reason());
+      }
+      if (asJson) {
+        Rows.of("providers", "pauses").add(providers, pauses).printOne(out(), true);
+      } else {
+        providers.print(out(), false);
+        out().println(pauses.isEmpty() ? "Nothing is paused." : "");
+        pauses.print(out(), false);
+      }
+      return Exit.OK;
+    }
+  }
+
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  abstract static class Change extends StoreCommand {
+
+    @Option(names = "--provider", paramLabel = "NAME", description = "The jobs of this provider.")
+    private @Nullable String provider;
+
+    @Option(names = "--contract", paramLabel = "NAME", description = "The jobs of this contract.")
+    private @Nullable String contract;
+
+    @Option(names = "--scope", paramLabel = "NAME", description = "Only the jobs of this scope.")
+    private @Nullable String scope;
+
+    @Mixin private AuditOptions audit;
+
+    /** Returns whether anything changed. */
+    abstract boolean apply(FlowTarget target, AuditInfo info);
+
+    @Override
+    public final Integer call() {
+      FlowTarget target =
+          parsed(
+              () ->
+                  new FlowTarget(
+                      Optional.ofNullable(provider),
+                      Optional.ofNullable(contract),
+                      Optional.ofNullable(scope)));
+      Rows.of("target", "changed")
+          .add(target, apply(target, audit.toAuditInfo()))
+          .printOne(out(), asJson);
+      return Exit.OK;
+    }
+
+    final <T> T parsed(Supplier<T> options) {
+      try {
+        return options.get();
+      } catch (FenceException e) {
+        throw usageError(String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  @Command(name = "pause", description = "Stops claiming jobs. Running attempts continue.")
+  static final class Pause extends Change {
+
+    @Override
+    boolean apply(FlowTarget target, AuditInfo info) {
+      return operator().pause(target, info);
+    }
+  }
+
+  @Command(
+      name = "resume",
+      description = "Removes a pause. For a provider, also closes its circuit and ends its hold.")
+  static final class Resume extends Change {
+
+    @Override
+    boolean apply(FlowTarget target, AuditInfo info) {
+      return operator().resume(target, info);
+    }
+  }
+
+  @Command(
+      name = "limit",
+      description = "Replaces a provider's whole limit: an omitted part is unlimited.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class SetLimit extends Change {
+
+    @Option(names = "--concurrency", paramLabel = "N", description = "The maximum running jobs.")
+    private @Nullable Integer concurrency;
+
+    @Option(names = "--rate", paramLabel = "N", description = "The maximum attempts per period.")
+    private @Nullable Integer rate;
+
+    @Option(
+        names = "--per",
+        paramLabel = "DURATION",
+        defaultValue = "1s",
+        converter = Times.DurationConverter.class,
+        description = "The period of --rate (default: 1s).")
+    private Duration period;
+
+    @Option(names = "--reset", description = "Restores the limit that the application declares.")
+    private boolean reset;
+
+    @Override
+    boolean apply(FlowTarget target, AuditInfo info) {
+      if (reset == (concurrency != null || rate != null)) {
+        throw usageError("Specify either --reset, or one or both of --concurrency and --rate");
+      } else if (reset) {
+        return operator().resetLimit(target, info);
+      }
+      operator().overrideLimit(target, parsed(this::limit), info);
+      return true;
+    }
+
+    private Limit limit() {
+      Limit limit = concurrency == null ? Limit.none() : Limit.concurrency(concurrency);
+      return rate == null ? limit : limit.andRate(rate, period);
+    }
+  }
+}
