@@ -203,6 +203,7 @@ CREATE TABLE durable.dispatch
     notify_on_completion boolean     NOT NULL DEFAULT false,
     work_id              uuid        NOT NULL,
     lease_owner          uuid,
+    failover_id          integer,
     CONSTRAINT dispatch_pk PRIMARY KEY (scope_key, work_id)
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);
 
@@ -224,6 +225,7 @@ COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures
 COMMENT ON COLUMN durable.dispatch.probe IS 'The last claim tests a half-open circuit, so its failure uses no attempt.';
 COMMENT ON COLUMN durable.dispatch.rank IS
     '9 minus the priority. The lowest rank runs first, so all index columns are ascending.';
+COMMENT ON COLUMN durable.dispatch.failover_id IS 'The failover that made the job ambiguous, if it was not ambiguous before.';
 COMMENT ON COLUMN durable.dispatch.ambiguous IS
     'An earlier effect may have happened (unresolved permit or restore), so the job cannot finish as failed or canceled.';
 

@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: "Running {{ $labels.contract }} attempts lost their lease"
           description: "The process stalled, the database was unreachable, or the contract's timeout is too short."
+      - alert: FenceFailoverDetected
+        expr: max(fence_failovers_unacknowledged) > 0
+        labels:
+          severity: page
+        annotations:
+          summary: "A database failover or restore may have lost commits"
+          description: "Run fence failover list and follow docs/high-availability.md."
       - alert: FenceHighQueueWait
         expr: |
           histogram_quantile(0.99, sum by (contract, le) (rate(fence_attempt_wait_seconds_bucket[5m]))) > 60

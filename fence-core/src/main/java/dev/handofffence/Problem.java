@@ -265,6 +265,21 @@ public enum Problem {
           + "processed when three callbacks are stuck, or fewer with a small connection pool.",
       "Set a timeout on every blocking call, and keep the provider timeout below the lease "
           + "duration. Restart the process to free the slots."),
+  /** DUR410: A failover or restore may have lost commits. */
+  FAILOVER_DETECTED(
+      "DUR410",
+      "A failover or restore may have lost commits.",
+      "The server's timeline or identity changed. Jobs that could have run are now ambiguous, "
+          + "and recent enqueues and cancellations may be missing. Workers keep running.",
+      "Run `fence failover list`, then `fence failover no-data-loss` if every commit survived, "
+          + "or `fence failover acknowledge` after comparing your records with the provider's."),
+  /** DUR411: The server is a former primary. */
+  STALE_TIMELINE(
+      "DUR411",
+      "The server is a former primary.",
+      "The worker has already used a newer timeline of this cluster, so it runs no jobs from this server.",
+      "Stop the former primary or rejoin it as a standby. If you returned to the older timeline "
+          + "deliberately, rotate the epoch and restart the workers."),
   /** The data to erase is still needed. */
   ERASURE_REFUSED(
       "DUR425",

@@ -5,6 +5,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.operator.StoreOperator;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -235,6 +236,50 @@ public interface WorkOperator {
 
   /** {@return up to 1,000 workers, most recent heartbeat first} */
   List<WorkerView> workers();
+
+  /** {@return the detected failovers and restores, newest first (protocol section 4)} */
+  List<FailoverView> failovers();
+
+  /**
+   * Records that a failover was reviewed, which clears DUR410 and its alert. Ambiguous jobs stay
+   * ambiguous. Idempotent.
+   *
+   * @param failoverId see {@link FailoverView#id}
+   * @param audit the actor and reason
+   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist or this is a dry
+   *     run
+   */
+  void acknowledgeFailover(int failoverId, AuditInfo audit);
+
+  /**
+   * Declares that a failover lost no commits, and acknowledges it. Jobs that are ambiguous only
+   * because of this failover continue. <b>If commits were lost, they can repeat their effects.</b>
+   *
+   * <p>Jobs that were suspended by a later attempt or a cancellation must still be resolved. The
+   * command is idempotent. It runs in one transaction that blocks enqueues and claims.
+   *
+   * @param failoverId see {@link FailoverView#id}
+   * @param audit the actor and reason
+   * @return the number of jobs that are no longer ambiguous
+   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist or this is a dry
+   *     run; DUR118 if open transactions block it for one minute
+   */
+  long confirmNoDataLoss(int failoverId, AuditInfo audit);
+
+  /**
+   * Pauses all claims for a planned switchover, and waits up to half of the pause for running
+   * attempts. If a worker reaches the new primary during the pause, no waiting job becomes
+   * ambiguous. Enqueueing continues.
+   *
+   * <p>The pause can be extended but not shortened, because the switchover could lose that change.
+   *
+   * @param pause how long to pause, from one second to one hour
+   * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
+   *     during the switchover become ambiguous
+   * @throws dev.handofffence.FenceException DUR100 if the pause is out of range or this is a dry
+   *     run; DUR118 if open transactions block it for one minute
+   */
+  boolean prepareSwitchover(Duration pause);
 
   /**
    * Stops a worker from claiming jobs, starting with its next heartbeat.

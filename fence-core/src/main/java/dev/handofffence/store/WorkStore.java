@@ -102,6 +102,27 @@ public interface WorkStore {
   UUID rotateEpoch(String actor, String reason, Duration lockTimeout);
 
   /**
+   * Declares that only a standby with every acknowledged commit is ever promoted. A promotion then
+   * makes no job ambiguous and needs no operator; restores still do. <b>If the declaration is
+   * wrong, a failover can repeat effects.</b>
+   *
+   * <p>The setting is stored in the database and applies only to later failovers (protocol section
+   * 4).
+   *
+   * @param synchronous whether replication is synchronous; initially false
+   */
+  void declareSynchronousReplication(boolean synchronous);
+
+  /**
+   * Enables detection of restores that keep the WAL timeline, such as disk snapshots, by a row in
+   * an unlogged table. A crash is then also treated as possible data loss, as is any restart of a
+   * server that hides its timeline. The setting is stored in the database.
+   *
+   * @param enabled whether to use the sentinel; initially false
+   */
+  void useSentinel(boolean enabled);
+
+  /**
    * Removes finished jobs, idempotency keys, operator commands and inactive workers that are older
    * than the policy allows. Unfinished jobs and jobs with a pending completion callback are kept.
    *
@@ -163,8 +184,8 @@ public interface WorkStore {
 
   /**
    * Runs {@link #check} and inspects the environment: excess privileges, session timeouts, long
-   * transactions, workers and jobs of an earlier epoch, connection poolers and server durability
-   * settings.
+   * transactions, workers and jobs of an earlier epoch, failovers, replication, connection poolers
+   * and server durability settings.
    *
    * <p>Connect as the owner or a superuser for a full report. Checks that the current role is not
    * allowed to run are skipped.

@@ -68,6 +68,8 @@ class EveryProblemTest {
       case SCHEMA_INCONSISTENT ->
           fixture.schemaAfter("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
       case WORKER_STALLED -> fixture.workerWhosePollHangs();
+      case FAILOVER_DETECTED -> fixture.workerAfterAFailover();
+      case STALE_TIMELINE -> fixture.workerOnAFormerPrimary();
       case STORE_BUSY -> fixture.runOnALockedTable();
       case EXECUTORS_STUCK -> fixture.workerWithAStuckExecutor();
     };

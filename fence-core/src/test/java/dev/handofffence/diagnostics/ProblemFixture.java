@@ -317,6 +317,32 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
+  Problem workerAfterAFailover() {
+    change("server", "timeline = 0");
+    try (Worker running = worker(Body.executor(SEND, sending())).start()) {
+      return awaitProblem(running, Problem.FAILOVER_DETECTED);
+    }
+  }
+
+  /** Simulates the timelines; StandbyFailoverTest uses real ones. */
+  Problem workerOnAFormerPrimary() {
+    database.execute(
+        "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL");
+    try (Worker running = worker(Body.executor(SEND, sending())).start()) {
+      Awaitility.await().atMost(TIMEOUT).until(() -> running.health().isHealthy());
+      change("server", "timeline = 0");
+      enqueue();
+      return awaitProblem(running, Problem.STALE_TIMELINE);
+    }
+  }
+
+  private static Problem awaitProblem(Worker worker, Problem expected) {
+    return Awaitility.await()
+        .atMost(TIMEOUT)
+        .until(() -> worker.health().problem(), Optional.of(expected)::equals)
+        .orElseThrow();
+  }
+
   Problem runOnALockedTable() throws SQLException {
     enqueue();
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {

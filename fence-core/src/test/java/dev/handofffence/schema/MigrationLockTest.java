@@ -100,7 +100,7 @@ class MigrationLockTest {
   private void migrateUpTo(String script) {
     int version = Integer.parseInt(version(script));
     if (version > 1) {
-      flyway("V" + (version - 1) + "__").migrate();
+      flyway("V" + (version - 1) + "?__").migrate(); // "?" tolerates a gap in the versions
     }
   }
 

@@ -59,6 +59,16 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
+  public void declareSynchronousReplication(boolean synchronous) {
+    Replication.configure(dataSource, ReplicationSql.SET_SYNCHRONOUS, synchronous);
+  }
+
+  @Override
+  public void useSentinel(boolean enabled) {
+    Replication.configure(dataSource, ReplicationSql.SET_SENTINEL, enabled);
+  }
+
+  @Override
   public RetentionResult purge(RetentionPolicy policy, Duration maxTime) {
     return retention.purge(policy, maxTime);
   }

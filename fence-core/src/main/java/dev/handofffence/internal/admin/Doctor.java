@@ -76,6 +76,7 @@ final class Doctor {
             runIfPermitted(connection, this::lockHolders);
             runIfPermitted(connection, this::roles);
             runIfPermitted(connection, this::epoch);
+            runIfPermitted(connection, c -> Replication.diagnose(c, this::add));
             return connection;
           });
     }

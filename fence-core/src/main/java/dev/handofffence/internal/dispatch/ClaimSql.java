@@ -32,6 +32,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
 import java.util.List;
@@ -204,6 +205,7 @@ final class ClaimSql {
             .and(r.DUE_AT.ge(Times.since1970(START.field())))
             .and(r.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(r))
+            .and(ServerSql.ALLOWS_CLAIMS)
             .orderBy(r.DUE_AT)
             .limit(quota())
             .forUpdate()

@@ -13,6 +13,8 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ServerMonitor;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -39,10 +41,10 @@ import org.jspecify.annotations.Nullable;
 public final class Leases {
 
   private static final Script CLAIM =
-      Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE);
+      Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
   private static final Script CLAIM_WITH_SCOPE_IDS =
       Script.of(
-          PreambleSql.ENTER, ClaimSql.SCOPE_IDS, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE);
+          PreambleSql.ENTER, ClaimSql.SCOPE_IDS, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
   private static final Script RENEW =
       Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
   private static final Script SUCCEED = Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED);
@@ -58,6 +60,7 @@ public final class Leases {
 
   private final StoreIdentity store;
   private final UUID owner;
+  private final ServerMonitor server = new ServerMonitor();
 
   /** Caches scope ids by key. The mapping never changes. */
   private final Map<Long, String> scopeIds = new ConcurrentHashMap<>();
@@ -94,6 +97,7 @@ public final class Leases {
         new RoundTrip()
             .add(uncached.length == 0 ? CLAIM : CLAIM_WITH_SCOPE_IDS, binds)
             .executePrepared(runtime);
+    server.observe(runtime, results);
     if (uncached.length > 0) {
       cacheScopeIds(results.of(ClaimSql.SCOPE_IDS), scopes);
     }
@@ -109,6 +113,10 @@ public final class Leases {
             .add(ProviderSql.DECLARE, ProviderSql.bind(binds(), contract, provider))
             .send(runtime, null);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+  }
+
+  public ServerMonitor server() {
+    return server;
   }
 
   private void cacheScopeIds(Rows rows, Map<Long, String> scopes) {

@@ -6,6 +6,7 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ final class PreambleSql {
     first.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
     first.addAll(StoreSql.plansByKeys());
     first.addAll(List.of(more));
+    first.add(ServerSql.CHECK);
     return Statement.of(select(first));
   }
 

@@ -20,6 +20,7 @@ import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.time.Instant;
@@ -69,6 +70,7 @@ final class CommandSql {
                       SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
                       StoreSql.flushesCommit(true),
                       StoreSql.EPOCH_LOCK,
+                      ServerSql.CHECK,
                       CommandPreambleSql.SET_SCOPE)
                   .select(StoreSql.plansByKeys())));
 

@@ -15,6 +15,7 @@ import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -39,6 +40,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +168,7 @@ final class DecisionSql {
                         // too, because the restored server's clock may be behind.
                         field(
                             WORK.FINISHED_AT
-                                .lt(EPOCH.ACTIVATED_AT)
+                                .lt(greatest(EPOCH.ACTIVATED_AT, ServerSql.LAST_DATA_LOSS))
                                 .or(coalesce(epoch, EPOCH.EPOCH_NO).lt(EPOCH.EPOCH_NO))))
                     .from(WORK)
                     .join(CONTRACT)

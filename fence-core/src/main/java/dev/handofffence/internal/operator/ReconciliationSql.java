@@ -25,6 +25,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
 import java.util.List;
@@ -89,6 +90,7 @@ final class ReconciliationSql {
               select(
                       StoreSql.flushesCommit(false),
                       StoreSql.EPOCH_LOCK,
+                      ServerSql.CHECK,
                       CommandPreambleSql.SET_SCOPE)
                   .select(StoreSql.plansByKeys())),
           StoreSql.READ,

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operator;
 import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.WorkState;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
@@ -22,6 +23,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
@@ -319,6 +321,34 @@ public final class StoreOperator implements WorkOperator {
             .optional()
             .flatMap(FlowSql::waiting)
         : Optional.empty();
+  }
+
+  @Override
+  public List<FailoverView> failovers() {
+    store();
+    return new Failovers(dataSource).list();
+  }
+
+  @Override
+  public void acknowledgeFailover(int failoverId, AuditInfo audit) {
+    rejectDryRun("acknowledgeFailover");
+    store();
+    new Failovers(dataSource).acknowledge(failoverId, complete(audit));
+  }
+
+  @Override
+  public long confirmNoDataLoss(int failoverId, AuditInfo audit) {
+    rejectDryRun("confirmNoDataLoss");
+    store();
+    return new Failovers(dataSource).confirmNoDataLoss(failoverId, complete(audit));
+  }
+
+  @Override
+  public boolean prepareSwitchover(Duration pause) {
+    rejectDryRun("prepareSwitchover");
+    store();
+    return new Failovers(dataSource)
+        .prepareSwitchover(pause, () -> list(WorkFilter.byState(WorkState.LEASED), 1).isEmpty());
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -40,6 +41,7 @@ final class ScopeWriteSql {
           Statement.of(
               select(
                   StoreSql.EPOCH_LOCK,
+                  ServerSql.CHECK,
                   StoreSql.setScope(SCOPE_KEY),
                   SessionSettings.lockShared(SCOPE_KEY),
                   StoreSql.requireCurrentSnapshot(array(SCOPE_KEY)))),

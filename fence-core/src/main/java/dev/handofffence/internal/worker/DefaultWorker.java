@@ -71,7 +71,12 @@ final class DefaultWorker implements Worker {
     this.claimer = new Claimer(engine, new FairScheduler(System::nanoTime));
     this.loop = new Loop("claims", "Claiming jobs", this::iterate, engine::endClaiming);
     this.heartbeat =
-        new Heartbeat(config, engine.connections().heartbeat(), this::isWaitingForJobs, this::wake);
+        new Heartbeat(
+            config,
+            context.leases().server(),
+            engine.connections().heartbeat(),
+            this::isWaitingForJobs,
+            this::wake);
     this.reconciling = new ReconciliationLoop(context, this::mayClaim, stop.token());
     this.completions =
         new CompletionLoop(
@@ -226,7 +231,9 @@ final class DefaultWorker implements Worker {
 
   private static Outage outage(HealthIssue issue) {
     boolean isTransient =
-        issue.problem() == Problem.STORE_UNAVAILABLE || issue.problem() == Problem.STORE_BUSY;
+        issue.problem() == Problem.STORE_UNAVAILABLE
+            || issue.problem() == Problem.STORE_BUSY
+            || issue.problem() == Problem.STALE_TIMELINE;
     return new Outage(isTransient ? State.UNAVAILABLE : State.INCOMPATIBLE, issue);
   }
 
@@ -243,7 +250,19 @@ final class DefaultWorker implements Worker {
     return stuckCalls()
         .or(() -> context.activeReconciliations().issue())
         .or(() -> Optional.ofNullable(reconciling.loop().issue()))
-        .or(() -> completions.issue());
+        .or(() -> completions.issue())
+        .or(this::failover);
+  }
+
+  private Optional<HealthIssue> failover() {
+    return context
+        .leases()
+        .server()
+        .unacknowledgedFailover()
+        .map(
+            id ->
+                new HealthIssue(
+                    Problem.FAILOVER_DETECTED, "failover " + id + " is not acknowledged"));
   }
 
   private Optional<HealthIssue> stuckCalls() {

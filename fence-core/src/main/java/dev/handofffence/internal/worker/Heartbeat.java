@@ -6,6 +6,7 @@ import dev.handofffence.internal.admin.RoleInspection;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.WakeSql;
@@ -40,6 +41,7 @@ final class Heartbeat {
   private final StoreConnection connection;
   private final WorkerSql.Identity self;
   private final WorkerConfig config;
+  private final ServerMonitor server;
   private final BooleanSupplier isWaitingForJobs;
   private final Runnable onWake;
   private final NotificationLimit limit = new NotificationLimit(System::nanoTime);
@@ -67,6 +69,7 @@ final class Heartbeat {
    */
   Heartbeat(
       WorkerConfig config,
+      ServerMonitor server,
       StoreConnection connection,
       BooleanSupplier isWaitingForJobs,
       Runnable onWake) {
@@ -80,6 +83,7 @@ final class Heartbeat {
             config.heartbeatInterval(),
             config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
     this.config = config;
+    this.server = server;
     this.isWaitingForJobs = isWaitingForJobs;
     this.onWake = onWake;
   }
@@ -123,7 +127,7 @@ final class Heartbeat {
         connection.inOneRoundTrip(
             c ->
                 WorkerSql.sendHeartbeat(
-                    c, store, self, notify, isNotified, config.useNotifications()));
+                    c, server, store, self, notify, isNotified, config.useNotifications()));
     StoreCheck.require(result.store(), store);
     checkIntegrity();
 

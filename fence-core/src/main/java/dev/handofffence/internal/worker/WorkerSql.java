@@ -20,6 +20,8 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.ServerMonitor;
+import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
@@ -54,6 +56,16 @@ final class WorkerSql {
   private static final Script PREAMBLE =
       Script.of(
           Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.flushesCommit(false))), StoreSql.READ);
+
+  /**
+   * A worker's first contact with a new server. Recovery takes time in proportion to the backlog.
+   */
+  private static final Script CHECK_SERVER =
+      Script.of(
+          Statement.of(select(SessionSettings.setLocally("statement_timeout", inline("0")))),
+          Statement.of(select(ServerSql.CHECK)),
+          ServerSql.READ);
+
   private static final Statement UPSERT = upsert();
   private static final Script HEARTBEAT = Script.of(UPSERT);
   private static final Script DEREGISTER = Script.of(deregister());
@@ -90,6 +102,7 @@ final class WorkerSql {
    */
   static HeartbeatResult sendHeartbeat(
       Connection connection,
+      ServerMonitor server,
       StoreIdentity store,
       Identity self,
       boolean idle,
@@ -99,6 +112,7 @@ final class WorkerSql {
     RoundTrip roundTrip =
         new RoundTrip()
             .add(PREAMBLE, new Binds())
+            .add(CHECK_SERVER, new Binds())
             .add(HEARTBEAT, binds(store, self).set(IDLE, idle));
     if (wasIdle && !idle) {
       roundTrip.add(WAKE_OTHERS, binds(store, self));
@@ -107,6 +121,7 @@ final class WorkerSql {
       roundTrip.add(LISTEN, new Binds());
     }
     Results results = roundTrip.send(connection, null);
+    server.observe(connection, results);
     Rows row = results.of(UPSERT);
     return new HeartbeatResult(
         StoreSql.store(results.of(StoreSql.READ)), !row.isEmpty() && row.single().get(DRAINS));

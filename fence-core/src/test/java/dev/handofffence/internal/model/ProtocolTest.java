@@ -6,6 +6,7 @@ import static dev.handofffence.internal.model.Contract.Safety.RECONCILE_BEFORE_R
 import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Part.DISABLING;
+import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
 import static dev.handofffence.internal.model.Setup.Part.FENCE;
 import static dev.handofffence.internal.model.Setup.Part.RESTORE;
 import static dev.handofffence.internal.model.Setup.Part.ROTATION;
@@ -34,6 +35,8 @@ class ProtocolTest {
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, COMMANDS),
         Setup.of(MANUAL_RESOLUTION, 2, 0, FENCE, COMMANDS, DISABLING),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, RESTORE),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, FAILOVER),
+        Setup.of(IDEMPOTENT, 2, 0, FENCE, FAILOVER),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, DISABLING, ROTATION),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, DISABLING, ROTATION));
   }

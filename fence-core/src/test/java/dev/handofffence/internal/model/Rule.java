@@ -35,6 +35,7 @@ enum Rule {
   OVERDUE_IS_SETTLED("Any worker recovers expired leases."),
   LATE_OUTCOME_KEEPS_AMBIGUITY(
       "A late \"nothing was sent\" settles its own permit; the job stays ambiguous."),
+  FAILOVER_MARKS_DUE_JOBS("After a failover, leased and due jobs are ambiguous."),
   DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
 
   // Section 5: attempt outcomes

@@ -23,6 +23,8 @@ record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
     DISABLING,
     /** The epoch can be rotated and the job released. */
     ROTATION,
+    /** A failover may lose commits without changing the epoch. */
+    FAILOVER,
     /** The store may be restored from a backup. */
     RESTORE
   }

@@ -108,6 +108,14 @@ final class Transitions {
     t.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
   }
 
+  void recoverFromFailover(Tables t) {
+    t.ambiguous |= has(Rule.FAILOVER_MARKS_DUE_JOBS);
+    if (t.ambiguous && t.dispatch == READY && !contract.repeats()) {
+      writeDispatch(t, SUSPENDED, contract.safety().suspends);
+    }
+    t.revision += 1000;
+  }
+
   boolean mayCancel(Tables t) {
     return t.dispatch != ABSENT;
   }

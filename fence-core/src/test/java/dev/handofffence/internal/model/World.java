@@ -6,6 +6,7 @@ import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Work;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Environment events: expiry, crashes and restores. */
 final class World extends Steps {
@@ -34,6 +35,10 @@ final class World extends Steps {
     }
     if (canLoseSomething) {
       fault(WORLD, "the server crashes and comes back", "", (n, self) -> crash(n));
+    }
+    if (setup.has(Part.FAILOVER) && !s.isRestored && s.now.permits[1] != Permit.ABSENT) {
+      failOver("a failover loses every claim", t -> {});
+      failOver("a failover loses everything after the first claim", transitions::claim);
     }
     if (setup.has(Part.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
       restore();
@@ -77,16 +82,39 @@ final class World extends Steps {
     void on(Tables tables);
   }
 
-  /** Restores an older state under a new epoch and discards earlier acknowledgments. */
+  /**
+   * Recovery precedes every later transaction. Attempts that outlive the failover are not modeled.
+   */
+  private void failOver(String what, Past past) {
+    rewind(
+        what,
+        n -> {
+          past.on(n.now);
+          transitions.recoverFromFailover(n.now);
+          for (int i = 0; i < State.WORKERS; i++) {
+            n.actors[i].becomesIdle();
+          }
+        });
+  }
+
   private void restore(String what, Past past) {
+    rewind(
+        what,
+        n -> {
+          past.on(n.now);
+          n.now.epoch = 1;
+        });
+  }
+
+  /** Returns to an older state and discards earlier acknowledgments. */
+  private void rewind(String what, Consumer<State> past) {
     move(
         WORLD,
         what,
         (n, self) -> {
           n.unpackTables(new State(setup).flushed);
           transitions.accept(n.now);
-          past.on(n.now);
-          n.now.epoch = 1;
+          past.accept(n);
           n.flush();
           forgetTransactions(n);
           n.isRestored = true;

@@ -30,6 +30,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       MigrateCommand.class,
       StatusCommand.class,
       EpochCommands.class,
+      FailoverCommands.class,
       WorkCommands.class,
       FlowCommands.class,
       StatsCommand.class,

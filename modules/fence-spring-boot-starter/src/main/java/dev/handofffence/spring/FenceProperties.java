@@ -39,8 +39,15 @@ record FenceProperties(
    * Schema settings.
    *
    * @param mode Whether to migrate the schema at startup or only validate it.
+   * @param synchronousReplication Whether only synchronous standbys are promoted. Requires deploy
+   *     mode. Defaults to the stored setting.
+   * @param sentinel Whether to detect disk snapshots and crashes as possible data loss. Requires
+   *     deploy mode. Defaults to the stored setting.
    */
-  record Schema(@DefaultValue("check") SchemaMode mode) {}
+  record Schema(
+      @DefaultValue("check") SchemaMode mode,
+      @Nullable Boolean synchronousReplication,
+      @Nullable Boolean sentinel) {}
 
   /** The action taken on the schema at startup. */
   enum SchemaMode {

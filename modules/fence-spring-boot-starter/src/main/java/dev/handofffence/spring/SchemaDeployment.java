@@ -4,6 +4,7 @@ import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.SchemaMode;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
 
@@ -20,12 +21,20 @@ final class SchemaDeployment implements InitializingBean {
 
   @Override
   public void afterPropertiesSet() {
-    if (properties.schema().mode() == SchemaMode.DEPLOY) {
+    FenceProperties.Schema schema = properties.schema();
+    if (schema.mode() == SchemaMode.DEPLOY) {
       try {
-        store().deploy();
+        WorkStore store = store().deploy();
+        Optional.ofNullable(schema.synchronousReplication())
+            .ifPresent(store::declareSynchronousReplication);
+        Optional.ofNullable(schema.sentinel()).ifPresent(store::useSentinel);
       } catch (IllegalStateException e) {
         throw e.getCause() instanceof NoClassDefFoundError ? withoutFlyway() : e;
       }
+    } else if (schema.synchronousReplication() != null || schema.sentinel() != null) {
+      throw new SetupException(
+          "fence.schema.synchronous-replication and fence.schema.sentinel require fence.schema.mode=deploy.",
+          "Remove these properties and run fence failover configure instead.");
     }
   }
 

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.summingLong;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -34,6 +35,7 @@ final class StoreGauges implements AutoCloseable {
   private static final int MIN_IDLE_RATIO = 20;
 
   private final FlowGauges flow;
+  private final MultiGauge failovers;
   private final MultiGauge overdue;
   private final MultiGauge retrying;
   private final MultiGauge suspended;
@@ -44,6 +46,10 @@ final class StoreGauges implements AutoCloseable {
   StoreGauges(MeterRegistry registry, Function<Optional<String>, String> bounded) {
     this.bounded = bounded;
     this.flow = new FlowGauges(registry);
+    this.failovers =
+        MultiGauge.builder(WorkMetrics.FAILOVERS)
+            .description("Failovers that may have lost commits and are not acknowledged")
+            .register(registry);
     this.overdue =
         MultiGauge.builder(WorkMetrics.QUEUE_LAG)
             .description("Time since the oldest ready job became due")
@@ -85,11 +91,13 @@ final class StoreGauges implements AutoCloseable {
    */
   private boolean refresh(WorkOperator operator) {
     try {
+      showFailovers(operator.failovers());
       show(operator.counts());
       flow.show(operator.providers(), operator.pauses());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
+      failovers.register(List.of(), true);
       show(List.of());
       flow.show(List.of(), List.of());
       if (!isUnreachable) {
@@ -113,6 +121,11 @@ final class StoreGauges implements AutoCloseable {
     retrying.register(
         rows(counts, each -> each.state() == WorkState.READY && each.code().isPresent()), true);
     suspended.register(rows(counts, each -> each.state() == WorkState.SUSPENDED), true);
+  }
+
+  void showFailovers(List<FailoverView> all) {
+    long open = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
+    failovers.register(List.of(Row.of(Tags.empty(), open)), true);
   }
 
   private static double oldest(List<WorkCount> counts) {

@@ -46,6 +46,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: jobs waiting for a reconciler or an operator. */
   public static final String SUSPENDED = "fence.work.suspended";
 
+  /** Gauge: failovers that may have lost commits and are not acknowledged. */
+  public static final String FAILOVERS = "fence.failovers.unacknowledged";
+
   /** Gauge: 1 if the worker is healthy, otherwise 0. */
   public static final String HEALTHY = "fence.worker.healthy";
 

@@ -102,6 +102,7 @@ class WorkMetricsTest {
     metrics.onOutcomeRecorded(StubEvent.failure("provider_503"));
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
+      store.showFailovers(List.of());
       store.show(
           List.of(
               new WorkCount(
@@ -170,7 +171,7 @@ class WorkMetricsTest {
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(12);
+      assertThat(named).as(file).hasSize(13);
     }
   }
 

@@ -98,6 +98,12 @@ final class StoreTimeSql {
         """,
         micros);
     tx.execute(
+        "update durable.server set switchover_until = switchover_until - ? * interval '1 microsecond'",
+        micros);
+    tx.execute(
+        "update durable.failover set detected_at = detected_at - ? * interval '1 microsecond'",
+        micros);
+    tx.execute(
         "update durable.completion_event set due_at = due_at - ? * interval '1 microsecond'",
         micros);
   }

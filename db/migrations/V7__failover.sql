@@ -1,0 +1,326 @@
+-- Detection of failovers and restores, and recovery from the commits that they may have lost (protocol section 4).
+SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+
+CREATE TABLE durable.server
+(
+    singleton        boolean NOT NULL DEFAULT true,
+    system_id        bigint,
+    timeline         bigint,
+    table_oid        bigint  NOT NULL,
+    synchronous      boolean NOT NULL DEFAULT false,
+    use_sentinel     boolean NOT NULL DEFAULT false,
+    switchover_until timestamptz,
+    CONSTRAINT server_pk PRIMARY KEY (singleton),
+    CONSTRAINT server_singleton_check CHECK (singleton)
+);
+
+COMMENT ON TABLE durable.server IS 'A single row with the identity of the server on which the store last ran.';
+COMMENT ON COLUMN durable.server.timeline IS 'The WAL timeline. Like system_id, it is null if the server does not expose it.';
+COMMENT ON COLUMN durable.server.table_oid IS 'The OID of this table, which changes in a logical restore.';
+COMMENT ON COLUMN durable.server.synchronous IS 'The owner has declared that only synchronous standbys are promoted.';
+COMMENT ON COLUMN durable.server.switchover_until IS
+    'No job is claimed before this time. It is never moved back, because that change could be lost in the switchover.';
+
+CREATE TRIGGER server_no_delete_trg
+    BEFORE DELETE OR TRUNCATE ON durable.server
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reject_change();
+
+CREATE UNLOGGED TABLE durable.sentinel
+(
+    server_started_at timestamptz NOT NULL DEFAULT pg_catalog.pg_postmaster_start_time(),
+    CONSTRAINT sentinel_pk PRIMARY KEY (server_started_at)
+);
+
+COMMENT ON TABLE durable.sentinel IS 'PostgreSQL empties this table when it starts after a crash or from a snapshot.';
+
+CREATE TABLE durable.failover
+(
+    failover_id     integer     NOT NULL,
+    detected_at     timestamptz NOT NULL,
+    kind            text        NOT NULL,
+    lossless        boolean     NOT NULL,
+    ambiguous_jobs  bigint      NOT NULL,
+    acknowledged_at timestamptz,
+    actor           text,
+    reason          text,
+    CONSTRAINT failover_pk PRIMARY KEY (failover_id)
+);
+
+COMMENT ON TABLE durable.failover IS 'Every detected failover and restore.';
+
+-- Managed services may revoke or disable these functions.
+CREATE FUNCTION durable.server_identity(OUT system_id bigint, OUT timeline bigint, OUT table_oid bigint)
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    table_oid := 'durable.server'::regclass::oid;
+    BEGIN
+        system_id := (pg_control_system()).system_identifier;
+    EXCEPTION
+        WHEN insufficient_privilege OR feature_not_supported OR undefined_function THEN NULL;
+    END;
+    BEGIN
+        -- pg_control_checkpoint() would report the previous timeline until the first checkpoint after a promotion.
+        timeline := ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint;
+    EXCEPTION
+        WHEN insufficient_privilege OR feature_not_supported OR undefined_function OR object_not_in_prerequisite_state THEN NULL;
+    END;
+END
+$$;
+
+-- Point-in-time recovery also starts a timeline, but it loses commits in every replication mode. A standby differs in
+-- that it streamed, had no recovery target, and replayed a commit that was made while it was running.
+CREATE FUNCTION durable.was_live_standby() RETURNS boolean
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    RETURN (pg_last_wal_receive_lsn() IS NOT NULL
+        AND pg_last_xact_replay_timestamp() > pg_postmaster_start_time()
+        AND NOT EXISTS (SELECT FROM pg_settings WHERE name ~ '^recovery_target(_lsn|_name|_time|_xid)?$' AND setting <> '')) IS TRUE;
+EXCEPTION
+    WHEN insufficient_privilege OR feature_not_supported OR undefined_function THEN RETURN false;
+END
+$$;
+
+-- Returns the kind of a failover that has not been recovered yet, or null. Changes nothing.
+CREATE FUNCTION durable.pending_failover() RETURNS text
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = on
+AS
+$$
+DECLARE
+    known  durable.server;
+    actual record;
+BEGIN
+    IF pg_is_in_recovery() THEN
+        RETURN NULL;
+    END IF;
+    SELECT * INTO STRICT known FROM durable.server;
+    actual := durable.server_identity();
+    IF actual.system_id IS DISTINCT FROM known.system_id OR actual.table_oid <> known.table_oid THEN
+        RETURN 'copy';
+    ELSIF actual.timeline IS DISTINCT FROM known.timeline THEN
+        RETURN CASE WHEN durable.was_live_standby() THEN 'promotion' ELSE 'recovery' END;
+    ELSIF known.use_sentinel THEN
+        -- A server that hides its timeline may also preserve unlogged tables, so every restart counts.
+        IF NOT EXISTS (SELECT FROM durable.sentinel WHERE actual.timeline IS NOT NULL OR server_started_at = pg_postmaster_start_time()) THEN
+            RETURN 'restart';
+        END IF;
+    END IF;
+    RETURN NULL;
+END
+$$;
+
+-- Marks the jobs that could have run as ambiguous, and suspends the ready ones that are not safe to repeat. Leases stay
+-- valid. Revisions skip ahead, so that a command based on a lost revision is refused.
+CREATE FUNCTION durable.mark_ambiguous(id integer, detected timestamptz, leased_only boolean) RETURNS bigint
+    LANGUAGE sql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+WITH marked AS (
+    UPDATE durable.dispatch d
+        SET ambiguous = true,
+            failover_id = CASE WHEN d.ambiguous THEN d.failover_id ELSE id END,
+            revision = d.revision + 1000,
+            repeat_until = least(d.repeat_until, coalesce(d.leased_at, d.due_at) + c.idempotency_window - c.attempt_timeout),
+            state = CASE WHEN d.state = 'ready' AND c.unsafe_reason IS NOT NULL THEN 'suspended' ELSE d.state END,
+            reason = CASE WHEN d.state = 'ready' THEN c.unsafe_reason ELSE d.reason END,
+            due_at = CASE WHEN d.state = 'ready' AND c.unsafe_reason IS NOT NULL THEN detected ELSE d.due_at END,
+            reconcile_at = CASE
+                WHEN d.state = 'ready' AND c.provider_safety = 'reconcile_before_retry'
+                    OR d.state = 'suspended' AND c.provider_safety <> 'manual_resolution'
+                    THEN greatest(d.reconcile_at, detected + c.lease_duration)
+                ELSE d.reconcile_at END
+        FROM (SELECT *,
+                     CASE provider_safety
+                         WHEN 'reconcile_before_retry' THEN 'reconciliation_required'
+                         WHEN 'manual_resolution' THEN 'manual_resolution' END::durable.suspend_reason AS unsafe_reason
+              FROM durable.contract) c
+        WHERE c.contract_key = d.contract_key
+            AND (d.state = 'leased' OR NOT leased_only AND greatest(d.due_at, d.not_before) <= detected)
+            AND d.reason IS DISTINCT FROM 'scope_disabled'
+        RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code),
+     recorded AS (
+         INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
+             SELECT detected, scope_key, work_id, lease_generation, 'failover', code FROM marked)
+SELECT count(*) FROM marked
+$$;
+
+-- The server row serializes concurrent callers. Those that time out retry, instead of piling up behind a long recovery.
+CREATE FUNCTION durable.recover_from_failover() RETURNS void
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET lock_timeout = '10s'
+    SET enable_seqscan = on
+    SET enable_hashjoin = on
+AS
+$$
+DECLARE
+    known durable.server;
+    entry durable.failover;
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
+    SELECT * INTO STRICT known FROM durable.server FOR UPDATE;
+    entry.kind := durable.pending_failover();
+    IF entry.kind IS NULL THEN
+        RETURN;
+    END IF;
+    entry.failover_id := (SELECT coalesce(max(failover_id), 0) + 1 FROM durable.failover);
+    entry.detected_at := clock_timestamp();
+    IF known.synchronous AND entry.kind = 'promotion' THEN
+        entry.reason := 'synchronous replication';
+        entry.ambiguous_jobs := 0;
+    ELSIF known.switchover_until > entry.detected_at THEN
+        entry.reason := 'planned switchover';
+        entry.ambiguous_jobs := durable.mark_ambiguous(entry.failover_id, entry.detected_at, leased_only => true);
+    ELSE
+        entry.ambiguous_jobs := durable.mark_ambiguous(entry.failover_id, entry.detected_at, leased_only => false);
+    END IF;
+    entry.lossless := entry.reason IS NOT NULL AND entry.ambiguous_jobs = 0;
+    entry.acknowledged_at := CASE WHEN entry.lossless THEN entry.detected_at END;
+    INSERT INTO durable.failover SELECT entry.*;
+    UPDATE durable.server SET (system_id, timeline, table_oid) = (SELECT * FROM durable.server_identity());
+    DELETE FROM durable.sentinel;
+    INSERT INTO durable.sentinel DEFAULT VALUES;
+END
+$$;
+
+CREATE FUNCTION durable.check_server() RETURNS void
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    IF durable.pending_failover() IS NOT NULL THEN
+        PERFORM durable.recover_from_failover();
+    END IF;
+END
+$$;
+
+COMMENT ON FUNCTION durable.check_server() IS
+    'Recovers from a pending failover. Called at the start of every transaction that claims a job or concludes that nothing was sent.';
+
+-- After a failover, a new job may repeat one that ran and was lost. Both have the same provider key, so a reconciler can tell.
+CREATE FUNCTION durable.reconcile_new_jobs() RETURNS trigger
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    first_id      integer;
+    last_detected timestamptz;
+BEGIN
+    IF NOT EXISTS (SELECT FROM durable.contract
+                   WHERE contract_key = ANY (ARRAY(SELECT contract_key FROM inserted)) AND provider_safety = 'reconcile_before_retry') THEN
+        RETURN NULL;
+    END IF;
+    PERFORM durable.check_server();
+    SELECT min(failover_id), max(detected_at) INTO first_id, last_detected
+    FROM durable.failover
+    WHERE NOT lossless AND (acknowledged_at IS NULL OR detected_at > clock_timestamp() - interval '1 hour');
+    IF first_id IS NOT NULL THEN
+        WITH marked AS (
+            UPDATE durable.dispatch d
+                SET state = 'suspended', reason = 'reconciliation_required', ambiguous = true, failover_id = first_id,
+                    due_at = clock_timestamp(), reconcile_at = greatest(clock_timestamp(), last_detected + c.lease_duration)
+                FROM inserted i JOIN durable.contract c USING (contract_key)
+                WHERE d.scope_key = i.scope_key AND d.work_id = i.work_id
+                    AND (d.state = 'ready') IS TRUE AND c.provider_safety = 'reconcile_before_retry'
+                RETURNING d.scope_key, d.work_id, d.lease_generation, d.reason, d.due_at)
+        INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
+        SELECT due_at, scope_key, work_id, lease_generation, 'failover', reason::text FROM marked;
+    END IF;
+    RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER dispatch_reconcile_new_trg
+    AFTER INSERT ON durable.dispatch REFERENCING NEW TABLE AS inserted
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.reconcile_new_jobs();
+
+-- Reverses mark_ambiguous() for the jobs that have no other cause of ambiguity, and returns their number. A job that was
+-- suspended by a later attempt or a cancellation needs a state transition, which is left to the resolve command.
+CREATE FUNCTION durable.confirm_no_data_loss(id integer, confirmed_by text, justification text) RETURNS bigint
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    detected timestamptz;
+    next_id  integer;
+    affected bigint;
+BEGIN
+    PERFORM durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+    PERFORM durable.check_server();
+    UPDATE durable.failover
+    SET lossless = true, acknowledged_at = clock_timestamp(), actor = confirmed_by, reason = justification
+    WHERE failover_id = id AND NOT lossless
+    RETURNING detected_at INTO detected;
+    -- A release after a rotation may have marked the same jobs.
+    IF NOT FOUND OR EXISTS (SELECT FROM durable.epoch WHERE activated_at > detected) THEN
+        RETURN 0;
+    END IF;
+    next_id := (SELECT min(failover_id) FROM durable.failover WHERE failover_id > id AND NOT lossless);
+    IF next_id IS NOT NULL THEN
+        UPDATE durable.dispatch SET failover_id = next_id WHERE failover_id = id;
+        RETURN 0;
+    END IF;
+    WITH eligible AS (
+        SELECT d.scope_key, d.work_id,
+               d.reason IN ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution') AND d.due_at >= mark.at AS resumes
+        FROM durable.dispatch d,
+             -- The job may have been passed on from an earlier failover.
+             LATERAL (SELECT least(detected, min(e.recorded_at)) AS at
+                      FROM durable.work_event e
+                      WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark
+        WHERE d.failover_id = id AND d.ambiguous
+          AND (d.state <> 'suspended' OR d.cancel_requested_at IS NULL)
+          AND NOT EXISTS (SELECT FROM durable.permit p
+                          WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id
+                            AND (p.state = 'unresolved' OR d.state = 'suspended' AND p.settled_at >= mark.at))),
+         cleared AS (
+             UPDATE durable.dispatch d
+                 SET ambiguous = false, failover_id = NULL, repeat_until = NULL, reconcile_at = NULL, revision = d.revision + 1,
+                     state = CASE WHEN e.resumes THEN 'ready' ELSE d.state END,
+                     reason = CASE WHEN e.resumes THEN NULL ELSE d.reason END,
+                     due_at = CASE WHEN e.resumes THEN greatest(d.due_at, d.not_before) ELSE d.due_at END
+                 FROM eligible e
+                 WHERE d.scope_key = e.scope_key AND d.work_id = e.work_id
+                 RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code)
+    INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event, code, actor, reason)
+    SELECT scope_key, work_id, lease_generation, 'no_data_loss', code, confirmed_by, justification FROM cleared;
+    GET DIAGNOSTICS affected = ROW_COUNT;
+    RETURN affected;
+END
+$$;
+
+-- The exclusive lock waits for claims in progress. A server that has this commit therefore has every claim.
+CREATE FUNCTION durable.prepare_switchover(duration interval) RETURNS void
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    PERFORM durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+    PERFORM durable.check_server();
+    UPDATE durable.server SET switchover_until = greatest(switchover_until, clock_timestamp() + duration);
+END
+$$;
+
+INSERT INTO durable.server (system_id, timeline, table_oid)
+SELECT * FROM durable.server_identity();
+
+REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
+REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

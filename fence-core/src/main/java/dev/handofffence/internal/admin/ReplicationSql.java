@@ -1,0 +1,74 @@
+package dev.handofffence.internal.admin;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.SENTINEL;
+import static dev.handofffence.generated.Tables.SERVER;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.function;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreSql;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** Reads and changes the settings for failover detection. */
+final class ReplicationSql {
+  static final Param<Boolean> ENABLED = param("enabled", SQLDataType.BOOLEAN);
+
+  /** Recovers first, so that a new setting cannot hide a failover that has already happened. */
+  private static final Statement PREAMBLE =
+      Statement.of(select(StoreSql.flushesCommit(true), StoreSql.EPOCH_LOCK, ServerSql.CHECK));
+
+  static final Script SET_SYNCHRONOUS =
+      Script.of(PREAMBLE, Statement.of(update(SERVER).set(SERVER.SYNCHRONOUS, ENABLED)));
+
+  static final Script SET_SENTINEL =
+      Script.of(
+          PREAMBLE,
+          Statement.of(update(SERVER).set(SERVER.USE_SENTINEL, ENABLED)),
+          Statement.of(insertInto(SENTINEL).defaultValues().onConflictDoNothing()));
+
+  /** Any role can count the standbys, but their {@code sync_state} requires {@code pg_monitor}. */
+  static final Field<Boolean> HAS_STANDBYS =
+      field(
+              "exists (select from pg_catalog.pg_stat_replication r where r.pid not in"
+                  + " (select active_pid from pg_catalog.pg_replication_slots where slot_type = 'logical' and active))",
+              SQLDataType.BOOLEAN)
+          .as("has_standbys");
+
+  static final Field<String> STANDBY_NAMES =
+      SessionSettings.setting("synchronous_standby_names").as("standby_names");
+
+  static final Field<String> PENDING_KIND =
+      function(name("durable", "pending_failover"), SQLDataType.VARCHAR).as("pending_kind");
+
+  static final Statement SETTINGS =
+      Statement.ofRows(
+          select(
+                  SERVER.TIMELINE,
+                  SERVER.SYNCHRONOUS,
+                  SERVER.USE_SENTINEL,
+                  HAS_STANDBYS,
+                  STANDBY_NAMES)
+              .from(SERVER));
+
+  static final Statement UNACKNOWLEDGED =
+      Statement.ofRows(
+          select(FAILOVER.FAILOVER_ID, FAILOVER.KIND, FAILOVER.DETECTED_AT, FAILOVER.AMBIGUOUS_JOBS)
+              .from(FAILOVER)
+              .where(FAILOVER.ACKNOWLEDGED_AT.isNull())
+              .orderBy(FAILOVER.FAILOVER_ID));
+
+  static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
+
+  private ReplicationSql() {}
+}

@@ -1,0 +1,61 @@
+package dev.handofffence.internal.store;
+
+import static dev.handofffence.generated.Tables.SERVER;
+
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Remembers the timelines and failovers that one worker has seen. Thread-safe. */
+public final class ServerMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerMonitor.class);
+
+  /** Keyed by system identifier, because timelines of different clusters are not comparable. */
+  private final Map<Long, Long> newestTimelines = new ConcurrentHashMap<>();
+
+  private final AtomicReference<@Nullable Integer> unacknowledged = new AtomicReference<>();
+
+  /**
+   * Evaluates the result of {@link ServerSql#READ}.
+   *
+   * @throws UnusableStoreException DUR411 if the server is a former primary. The connection is
+   *     aborted, so that its pool replaces it
+   */
+  public void observe(Connection connection, Results results) throws SQLException {
+    Row server = results.of(ServerSql.READ).single();
+    Long timeline = server.get(SERVER.TIMELINE);
+    if (timeline != null) {
+      long system = Objects.requireNonNullElse(server.get(SERVER.SYSTEM_ID), 0L);
+      long newest = newestTimelines.merge(system, timeline, Math::max);
+      if (timeline < newest) {
+        connection.abort(Runnable::run);
+        throw new UnusableStoreException(
+            Problem.STALE_TIMELINE,
+            "the server is on timeline %d, but this worker has seen %d"
+                .formatted(timeline, newest));
+      }
+    }
+    Integer failover = server.get(ServerSql.UNACKNOWLEDGED);
+    Integer previous = unacknowledged.getAndSet(failover);
+    if (failover != null && !failover.equals(previous)) {
+      Problem problem = Problem.FAILOVER_DETECTED;
+      LOG.warn("{} {} {}", problem.code(), problem.message(), problem.fix());
+    }
+  }
+
+  /** Returns the ID of the latest failover that needs an operator. */
+  public Optional<Integer> unacknowledgedFailover() {
+    return Optional.ofNullable(unacknowledged.get());
+  }
+}

@@ -1,0 +1,49 @@
+package dev.handofffence.internal.store;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.SERVER;
+import static dev.handofffence.internal.sql.JooqCompat.notExists;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.function;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import java.time.Instant;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.impl.SQLDataType;
+
+/** Building blocks that protect a transaction against failovers (protocol section 4). */
+public final class ServerSql {
+  /**
+   * Recovers from a pending failover. Select it after the epoch lock, and read jobs in a later
+   * statement.
+   */
+  public static final Field<?> CHECK = function(name("durable", "check_server"), SQLDataType.OTHER);
+
+  /** False while claims are paused for a planned switchover. */
+  public static final Condition ALLOWS_CLAIMS =
+      notExists(
+          selectOne().from(SERVER).where(SERVER.SWITCHOVER_UNTIL.gt(SessionSettings.clock())));
+
+  /** The detection time of the last failover that may have lost commits, or null. */
+  public static final Field<Instant> LAST_DATA_LOSS =
+      field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER).where(FAILOVER.LOSSLESS.isFalse()));
+
+  static final Field<Integer> UNACKNOWLEDGED =
+      field(
+              select(max(FAILOVER.FAILOVER_ID))
+                  .from(FAILOVER)
+                  .where(FAILOVER.ACKNOWLEDGED_AT.isNull()))
+          .as("unacknowledged");
+
+  /** Reads the row for {@link ServerMonitor#observe}. Must follow {@link #CHECK}. */
+  public static final Statement READ =
+      Statement.ofRows(select(SERVER.SYSTEM_ID, SERVER.TIMELINE, UNACKNOWLEDGED).from(SERVER));
+
+  private ServerSql() {}
+}

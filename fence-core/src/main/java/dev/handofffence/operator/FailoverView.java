@@ -1,0 +1,52 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * An immutable record of a detected failover or restore. Methods may be added to this interface in
+ * any release.
+ */
+public interface FailoverView {
+  /** {@return the sequence number within the store, starting at 1} */
+  int id();
+
+  /** {@return when the failover was detected, by the database clock} */
+  Instant detectedAt();
+
+  /** {@return what was detected} */
+  Kind kind();
+
+  /**
+   * {@return whether data loss was ruled out by synchronous replication, a planned switchover or an
+   * operator}
+   */
+  boolean lossless();
+
+  /** {@return the number of jobs that were marked as ambiguous on detection} */
+  long ambiguousJobs();
+
+  /** {@return when the failover was acknowledged, or empty while it needs an operator} */
+  Optional<Instant> acknowledgedAt();
+
+  /** {@return the operator who acknowledged the failover, if any} */
+  Optional<String> actor();
+
+  /** {@return the operator's reason, or why none was needed} */
+  Optional<String> reason();
+
+  /** The kind of change. */
+  enum Kind {
+    /** A streaming standby was promoted. */
+    PROMOTION,
+    /**
+     * The timeline changed through point-in-time recovery, or a promotion that cannot be
+     * distinguished from it.
+     */
+    RECOVERY,
+    /** The store was copied, for example by a dump, logical replication or {@code pg_upgrade}. */
+    COPY,
+    /** The sentinel shows that the server crashed or was started from a snapshot. */
+    RESTART
+  }
+}

@@ -1,0 +1,199 @@
+package dev.handofffence.failover;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static dev.handofffence.failover.Merchant.AUDIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.handofffence.Work;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.FailoverView.Kind;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates failovers by changing the recorded timeline. {@link StandbyFailoverTest} has real ones.
+ */
+class FailoverRecoveryTest {
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final Merchant merchant =
+      new Merchant(
+          database.owner(), database.runtime(), database.dispatcher(), database.operator());
+  private final WorkOperator operator = merchant.operator;
+
+  @Test
+  void providerKey_findsItsJob() {
+    merchant.enqueue("order");
+    Work<?, ?> work = merchant.queue.find(Merchant.contract(PROVIDER_KEYED), "order").orElseThrow();
+
+    assertThat(operator.list(WorkFilter.byId(work.providerKey()), 10))
+        .extracting(WorkView::workId, WorkView::providerKey)
+        .containsExactly(tuple(work.id(), work.providerKey()));
+  }
+
+  @Test
+  void cancellationBeforeAnyWorker_finishesOnlyJobsThatCouldNotHaveRun() {
+    merchant.enqueue("due");
+    merchant.enqueue("scheduled", Duration.ofDays(1));
+    failOver();
+    assertThat(merchant.findings()).contains("No worker has connected");
+    merchant.cancel("due");
+    merchant.cancel("scheduled");
+
+    assertThat(merchant.states("due")).containsOnly(SUSPENDED);
+    assertThat(merchant.states("scheduled")).containsOnly(CANCELED);
+  }
+
+  @Test
+  void passedDeadline_doesNotFailAJobThatCouldHaveRun() {
+    merchant.enqueue("order");
+    database.execute("UPDATE durable.dispatch SET deadline_at = now()");
+    failOver();
+    merchant.run();
+
+    assertThat(merchant.states("order")).containsOnly(SUSPENDED);
+  }
+
+  @Test
+  void expiredIdempotencyWindow_preventsTheResendUntilNoDataLossIsConfirmed() {
+    merchant.enqueue("order");
+    database.execute("UPDATE durable.dispatch SET due_at = now() - interval '25 hours'");
+    failOver();
+    merchant.run();
+    assertThat(merchant.charges("order")).containsExactly(1, 0, 0, 0);
+
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(3);
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isZero();
+    merchant.run();
+    assertThat(merchant.charges("order")).containsOnly(1);
+    assertThat(merchant.findings()).doesNotContain("Failover");
+  }
+
+  @Test
+  void retryOfAJobThatFinishedBeforeTheFailover_isAmbiguous() {
+    merchant.enqueue("order");
+    merchant.denied.add("order");
+    merchant.run();
+    assertThat(merchant.states("order")).containsOnly(FAILED);
+    failOver();
+    for (WorkView work : operator.list(WorkFilter.all(), 10)) {
+      operator.retry(WorkFilter.byId(work.workId()), AUDIT);
+    }
+
+    assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
+  }
+
+  @Test
+  void noDataLoss_keepsTheAmbiguityOfAttempts() {
+    merchant.afterCharge =
+        () -> {
+          throw new IllegalStateException("timeout");
+        };
+    merchant.enqueue("before");
+    merchant.run();
+    merchant.enqueue("after");
+    failOver();
+    merchant.run();
+
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(2);
+    assertThat(operator.list(WorkFilter.all(), 10)).filteredOn(WorkView::ambiguous).hasSize(6);
+  }
+
+  @Test
+  void noDataLoss_keepsTheAmbiguityOfOtherFailovers() {
+    merchant.enqueue("order");
+    for (int i = 0; i < 3; i++) {
+      failOver();
+      merchant.store.useSentinel(false);
+    }
+
+    assertThat(operator.confirmNoDataLoss(3, AUDIT)).isZero();
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isZero();
+    assertThat(operator.confirmNoDataLoss(2, AUDIT)).isEqualTo(4);
+    assertThat(merchant.states("order")).containsOnly(READY);
+  }
+
+  @Test
+  void newJobs_areReconciledFirstUntilAcknowledgedAndForAnHour() {
+    failOver();
+    merchant.enqueue("scheduled", Duration.ofDays(1));
+    assertThat(merchant.states("scheduled")).containsExactly(READY, READY, SUSPENDED, READY);
+    assertThat(merchant.findings()).contains("Failover 1 (recovery)");
+    operator.acknowledgeFailover(1, AUDIT);
+    assertThat(operator.failovers().get(0).actor()).contains("olga");
+    merchant.enqueue("soon");
+    assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, READY);
+    database.execute("UPDATE durable.failover SET detected_at = now() - interval '61 minutes'");
+    merchant.enqueue("later");
+    assertThat(merchant.states("later")).containsOnly(READY);
+
+    database.execute(Merchant.RECONCILE_NOW);
+    merchant.run();
+    merchant.run();
+    assertThat(merchant.charges("soon")).containsOnly(1);
+    assertThat(merchant.charges("scheduled")).containsOnly(0);
+  }
+
+  @Test
+  void attemptThatOutlastsTheSwitchover_isAmbiguousUntilItSucceeds() {
+    merchant.queue.enqueueAndCommit(
+        Merchant.contract(MANUAL_RESOLUTION).request("order", "10 EUR"));
+    AtomicBoolean drained = new AtomicBoolean(true);
+    merchant.afterCharge =
+        () -> {
+          drained.set(operator.prepareSwitchover(Duration.ofSeconds(1)));
+          database.execute(
+              "UPDATE durable.server SET switchover_until = now() + interval '1 hour'");
+          merchant.enqueue("waiting");
+          failOver();
+        };
+    merchant.run();
+
+    assertThat(drained).isFalse();
+    assertThat(operator.failovers().get(0).ambiguousJobs()).isEqualTo(1);
+    assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(1);
+    assertThat(merchant.states("waiting")).containsOnly(READY);
+  }
+
+  @Test
+  void hiddenTimeline_isReportedAndTheSentinelDetectsRestarts() {
+    database.execute(
+        "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
+    database.execute("UPDATE durable.server SET timeline = NULL, system_id = NULL");
+    merchant.store.declareSynchronousReplication(true);
+    assertThat(merchant.findings())
+        .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
+    merchant.store.useSentinel(true);
+    merchant.enqueue("order");
+    assertThat(operator.failovers()).isEmpty();
+
+    database.execute("UPDATE durable.sentinel SET server_started_at = '2000-01-01'");
+    merchant.run();
+    assertThat(operator.failovers()).extracting(FailoverView::kind).containsExactly(Kind.RESTART);
+  }
+
+  @Test
+  void invalidCommands_areRejected() {
+    assertThatThrownBy(() -> operator.confirmNoDataLoss(7, AUDIT))
+        .hasMessageContaining("failover 7 does not exist");
+    assertThatThrownBy(() -> operator.prepareSwitchover(Duration.ofDays(1)))
+        .hasMessageContaining("pause");
+  }
+
+  private void failOver() {
+    database.execute("UPDATE durable.server SET timeline = 0");
+  }
+}

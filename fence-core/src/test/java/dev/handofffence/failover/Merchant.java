@@ -1,0 +1,163 @@
+package dev.handofffence.failover;
+
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+
+/**
+ * An application with one contract per provider safety. Its provider's ledger is outside the
+ * database. Methods that return a list have one element per safety, in declaration order.
+ */
+final class Merchant {
+  static final AuditInfo AUDIT = AuditInfo.reason("checked").actor("olga");
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
+  static final String RECONCILE_NOW =
+      "UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at > now()";
+
+  final WorkQueue queue;
+  final WorkOperator operator;
+  final WorkStore store;
+
+  /** Orders whose handoff is denied. */
+  final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+  /** Runs after each charge, before the provider responds. */
+  volatile Runnable afterCharge = () -> {};
+
+  private final DataSource dispatcher;
+  private final List<Charge> ledger = new CopyOnWriteArrayList<>();
+
+  private record Charge(ProviderSafety safety, String order, UUID providerKey) {}
+
+  Merchant(DataSource owner, DataSource runtime, DataSource dispatcher, DataSource operator) {
+    this.store = WorkStore.of(owner);
+    this.queue = WorkQueue.of(runtime);
+    this.dispatcher = dispatcher;
+    this.operator = WorkOperator.of(operator);
+  }
+
+  static WorkContract<String, String> contract(ProviderSafety safety) {
+    return WorkContract.of(safety.name(), String.class, String.class, safety);
+  }
+
+  void enqueue(String order) {
+    enqueue(order, Duration.ZERO);
+  }
+
+  void enqueue(String order, Duration delay) {
+    queue.enqueueAllAndCommit(
+        each(safety -> contract(safety).request(order, "10 EUR").delay(delay)));
+  }
+
+  void cancel(String order) {
+    for (ProviderSafety safety : ProviderSafety.values()) {
+      queue.cancel(contract(safety), order);
+    }
+  }
+
+  List<WorkState> states(String order) {
+    return each(safety -> queue.find(contract(safety), order).orElseThrow().state());
+  }
+
+  /** Counts the charges of an order, whatever their provider keys. */
+  List<Integer> charges(String order) {
+    return each(safety -> charges(safety, order));
+  }
+
+  private int charges(ProviderSafety safety, String order) {
+    return (int)
+        ledger.stream().filter(each -> each.safety == safety && each.order.equals(order)).count();
+  }
+
+  String findings() {
+    return store.diagnose(Duration.ofHours(1)).toString();
+  }
+
+  Worker.Builder worker() {
+    return Worker.builder(queue)
+        .dispatcher(dispatcher)
+        .register(
+            new Charging(IDEMPOTENT),
+            new Charging(PROVIDER_KEYED),
+            new Reconciling(),
+            new Charging(MANUAL_RESOLUTION));
+  }
+
+  void run() {
+    assertThat(worker().runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  private static <T> List<T> each(Function<ProviderSafety, T> value) {
+    return Stream.of(ProviderSafety.values()).map(value).toList();
+  }
+
+  private String charge(Charge charge) {
+    boolean isDuplicate =
+        (charge.safety == IDEMPOTENT && charges(IDEMPOTENT, charge.order) > 0)
+            || (charge.safety == PROVIDER_KEYED && ledger.contains(charge));
+    if (!isDuplicate) {
+      ledger.add(charge);
+    }
+    afterCharge.run();
+    return "receipt";
+  }
+
+  private class Charging implements WorkExecutor<String, String> {
+    private final ProviderSafety safety;
+
+    Charging(ProviderSafety safety) {
+      this.safety = safety;
+    }
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return Merchant.contract(safety);
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> !denied.contains(work.key()))
+          .thenSend(key -> charge(new Charge(safety, work.key(), key)));
+    }
+  }
+
+  private final class Reconciling extends Charging implements WorkReconciler<String, String> {
+    Reconciling() {
+      super(RECONCILE_BEFORE_RETRY);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      return ledger.stream().anyMatch(each -> each.providerKey.equals(work.providerKey()))
+          ? Evidence.applied("receipt")
+          : Evidence.notApplied();
+    }
+  }
+}

@@ -1,0 +1,143 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.store.WorkStore;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "failover",
+    description = "Reviews failovers and restores, and prepares switchovers.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      FailoverCommands.ListFailovers.class,
+      FailoverCommands.Acknowledge.class,
+      FailoverCommands.NoDataLoss.class,
+      FailoverCommands.Prepare.class,
+      FailoverCommands.Configure.class
+    })
+final class FailoverCommands {
+  private FailoverCommands() {}
+
+  @Command(name = "list", description = "Lists detected failovers and restores, newest first.")
+  static final class ListFailovers extends StoreCommand {
+    @Override
+    public Integer call() {
+      Rows rows =
+          Rows.of(
+              "id", "detected", "kind", "lossless", "ambiguous", "acknowledged", "actor", "reason");
+      for (FailoverView each : operator().failovers()) {
+        rows.add(
+            each.id(),
+            each.detectedAt(),
+            each.kind(),
+            each.lossless(),
+            each.ambiguousJobs(),
+            each.acknowledgedAt().orElse(null),
+            each.actor().orElse(null),
+            each.reason().orElse(null));
+      }
+      rows.print(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(
+      name = "acknowledge",
+      description = "Clears the alert for a failover. Ambiguous jobs stay ambiguous.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Acknowledge extends StoreCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
+    private int id;
+
+    @Mixin private AuditOptions audit;
+
+    @Override
+    public Integer call() {
+      operator().acknowledgeFailover(id, audit.toAuditInfo());
+      Rows.of("acknowledged").add(id).printOne(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(
+      name = "no-data-loss",
+      description = {
+        "Declares that a failover lost no commits, so that its jobs continue.",
+        "If commits were lost, these jobs can repeat their effects."
+      })
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class NoDataLoss extends StoreCommand {
+    @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
+    private int id;
+
+    @Mixin private AuditOptions audit;
+
+    @Override
+    public Integer call() {
+      Rows.of("changed")
+          .add(operator().confirmNoDataLoss(id, audit.toAuditInfo()))
+          .printOne(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(
+      name = "prepare",
+      description = {
+        "Pauses claims for a planned switchover and waits for running attempts.",
+        "The pause cannot be shortened. Fails if attempts still run after half of it."
+      })
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Prepare extends StoreCommand {
+    @Option(
+        names = "--pause",
+        required = true,
+        paramLabel = "DURATION",
+        converter = Times.DurationConverter.class,
+        description = "The length of the pause, such as 2m; at most 1h.")
+    private Duration pause;
+
+    @Override
+    public Integer call() {
+      boolean drained = operator().prepareSwitchover(pause);
+      Rows.of("drained").add(drained).printOne(out(), asJson);
+      return drained ? Exit.OK : Exit.FAILED;
+    }
+  }
+
+  @Command(name = "configure", description = "Changes how failovers are detected.")
+  static final class Configure extends StoreCommand {
+    @Option(
+        names = "--synchronous",
+        arity = "1",
+        paramLabel = "BOOLEAN",
+        description = "Declares that only synchronous standbys are promoted.")
+    private @Nullable Boolean synchronous;
+
+    @Option(
+        names = "--sentinel",
+        arity = "1",
+        paramLabel = "BOOLEAN",
+        description = "Also detects disk snapshots, and treats crashes as possible data loss.")
+    private @Nullable Boolean sentinel;
+
+    @Override
+    public Integer call() throws SQLException {
+      if (synchronous == null && sentinel == null) {
+        throw usageError("Specify --synchronous or --sentinel.");
+      }
+      WorkStore store = WorkStore.of(Owner.of(database));
+      Optional.ofNullable(synchronous).ifPresent(store::declareSynchronousReplication);
+      Optional.ofNullable(sentinel).ifPresent(store::useSentinel);
+      err().println("The settings apply to future failovers. Run fence doctor to check them.");
+      return Exit.OK;
+    }
+  }
+}
