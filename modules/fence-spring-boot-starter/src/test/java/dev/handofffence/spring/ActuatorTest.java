@@ -33,7 +33,8 @@ class ActuatorTest {
   private static final List<String> METERS =
       List.of(
           "fence_work_retrying",
-          "fence_work_suspended", "fence_failovers_unacknowledged",
+          "fence_work_suspended",
+          "fence_failovers_unacknowledged",
           "fence_queue_lag_seconds",
           "fence_worker_healthy",
           "fence_worker_utilization",
