@@ -145,7 +145,8 @@ class RowLevelSecurityTest {
                   AND NOT EXISTS (SELECT FROM pg_attribute a
                                   WHERE a.attrelid = c.oid AND a.attname = 'scope_key')
                 """))
-        .isEqualTo("contract durable_schema_history epoch failover provider provider_contract sentinel server store worker");
+        .isEqualTo(
+            "contract durable_schema_history epoch failover provider provider_contract sentinel server store worker");
   }
 
   @Test

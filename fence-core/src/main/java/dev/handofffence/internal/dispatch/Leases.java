@@ -44,7 +44,12 @@ public final class Leases {
       Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
   private static final Script CLAIM_WITH_SCOPE_IDS =
       Script.of(
-          PreambleSql.ENTER, ClaimSql.SCOPE_IDS, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
+          PreambleSql.ENTER,
+          ClaimSql.SCOPE_IDS,
+          ClaimSql.ALLOT,
+          ClaimSql.CLAIM,
+          ClaimSql.CHARGE,
+          ServerSql.READ);
   private static final Script RENEW =
       Script.of(PreambleSql.ENTER_WITHOUT_FLUSH, RenewSql.RENEW, RenewSql.READ);
   private static final Script SUCCEED = Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED);
