@@ -115,13 +115,14 @@ public enum Problem {
   TRANSITION_REJECTED(
       "DUR116",
       "The command is not allowed in the job's current state.",
-      "The state machine has no such transition from this state.",
-      "Reload the job and choose a command that is valid for its state."),
+      "The job is running, or is not in a state that the command applies to.",
+      "If the job is running, wait for the attempt to end. Only a ready job can be rescheduled,"
+          + " only an ambiguous job resolved, and only a suspended job released."),
   /** DUR117: The command requires evidence. */
   EVIDENCE_REQUIRED(
       "DUR117",
       "The command requires evidence.",
-      "The job's provider safety requires evidence or a result, and none was supplied.",
+      "An earlier attempt may have had an effect that is unsafe to repeat.",
       "Check the outcome with the provider and resolve the job with that evidence."),
   /** DUR118: A conflicting operation is in progress. */
   COMMAND_IN_PROGRESS(
@@ -145,14 +146,15 @@ public enum Problem {
   CANCELLATION_REQUESTED(
       "DUR122",
       "Cancellation of the job was requested.",
-      "An operator or the application canceled the job while it was running.",
-      "Do not call the provider. Return retryBeforeEffect."),
+      "An operator or the application canceled the job while it was running or ambiguous.",
+      "In an executor, return retryBeforeEffect without calling the provider. As an operator,"
+          + " resolve the job; if it is then canceled, you can retry it."),
   /** DUR123: The deadline has passed. */
   DEADLINE_PASSED(
       "DUR123",
       "The deadline has passed.",
       "The database clock has reached the deadline of the job or request.",
-      "When enqueueing, set a later deadline. In an executor, return failedWithoutEffect or "
+      "Enqueue a new job with a later deadline. In an executor, return failedWithoutEffect or "
           + "retryBeforeEffect without calling the provider."),
   /** DUR124: An executor reported success without a committed handoff. */
   HANDOFF_MISSING(
@@ -201,6 +203,35 @@ public enum Problem {
       "The job is ambiguous, and another attempt could end after its idempotency window.",
       "Check the outcome with the provider and resolve the job. If the effect was not applied, "
           + "the job can run again."),
+
+  /** DUR131: The bulk command skipped the job. */
+  NOT_REQUESTED(
+      "DUR131",
+      "The bulk command skipped the job.",
+      "The job is scheduled for later, was canceled or was rejected by the provider.",
+      "Select it by key or ID. To include all such jobs, filter by the canceled state or the "
+          + "rejection code, or use includingScheduled() (--include-scheduled)."),
+
+  /** DUR132: The command applies to one job, but several match. */
+  SEVERAL_JOBS_MATCH(
+      "DUR132",
+      "The command applies to one job, but several match.",
+      "The key exists in several scopes or contracts, or one result was given for several jobs.",
+      "Select the job by ID, or by key, scope and contract. No changes were made."),
+
+  /** DUR133: The result is missing or has the wrong format. */
+  RESULT_INVALID(
+      "DUR133",
+      "The result is missing or has the wrong format.",
+      "The contract requires the provider's result, or cannot store the one that was supplied.",
+      "Pass the result in the contract's result format to Evidence.applied() (--result)."),
+
+  /** DUR134: The job has no ambiguous outcome to resolve. */
+  NOT_AMBIGUOUS(
+      "DUR134",
+      "The job has no ambiguous outcome to resolve.",
+      "The outcome was already resolved, or the job was suspended for another reason.",
+      "Retry or cancel the job."),
 
   /** DUR145: The provider or contract does not exist. */
   FLOW_TARGET_NOT_FOUND(

@@ -67,7 +67,7 @@ public final class RetryPolicy {
    * Creates a policy that limits the number of attempts.
    *
    * @param maxAttempts 1 to 1,000,000, including the first attempt
-   * @return a policy with the default backoff and no maximum age
+   * @return a policy with the default backoff and an unlimited retry budget
    * @throws FenceException DUR100 if the value is out of range
    */
   public static RetryPolicy maxAttempts(int maxAttempts) {

@@ -3,6 +3,7 @@ package dev.handofffence;
 import dev.handofffence.internal.queue.QueueBuilder;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -146,6 +147,19 @@ public interface WorkQueue {
    * @throws FenceException DUR109 if the contract cannot decode the job
    */
   <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key);
+
+  /**
+   * Moves the next attempt of a ready job in this scope to an earlier or later time, using the
+   * current transaction if there is one (protocol section 7). The payload, provider key, attempts
+   * and remaining retry budget do not change.
+   *
+   * @param contract the job's contract
+   * @param key the job's key
+   * @param runAt an instant before the year 10000; a past instant makes the job due immediately
+   * @return whether the job was moved, or why not
+   * @throws FenceException DUR100 if the key or time is invalid
+   */
+  RescheduleResult reschedule(WorkContract<?, ?> contract, String key, Instant runAt);
 
   /**
    * Cancels a job in this scope, using the current transaction if there is one. A finished job is

@@ -3,12 +3,15 @@ package dev.handofffence;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -107,6 +110,45 @@ class IdempotencyWindowTest {
 
     assertThat(billing.job("order").state()).isEqualTo(WorkState.SUCCEEDED);
     assertThat(billing.charges()).isOne();
+  }
+
+  @Test
+  void snoozePastTheWindow_suspendsTheJob() {
+    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    billing.pass(ofHours(1));
+    billing.exitWith(contract, WorkExit.snooze("not_ready", ofDays(1)));
+
+    assertNotRepeatedAfter(ofDays(1), contract);
+  }
+
+  @Test
+  void reschedulePastTheWindow_isRefused() {
+    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+
+    assertThat(billing.queue().reschedule(contract, "order", Instant.now().plus(ofDays(1))))
+        .isEqualTo(RescheduleResult.TOO_LATE);
+  }
+
+  @Test
+  void declaredWindow_replacesTheDefault() {
+    WorkContract<String, String> contract = keyed(Store.MUCH_LATER).idempotencyWindow(ofHours(6));
+    billing.queue().enqueueAndCommit(contract.request("order", "x"));
+    billing.chargeAndLoseResponse(contract);
+
+    assertNotRepeatedAfter(ofHours(5), contract);
+    assertThat(billing.job("order").suspendReason())
+        .contains(SuspendReason.RECONCILIATION_REQUIRED);
+  }
+
+  @Test
+  void unusableWindow_isRejected() {
+    assertThatThrownBy(() -> keyed(Store.SOON).idempotencyWindow(ofHours(1)))
+        .hasMessageContaining("timeout (1 hour) must be shorter");
+    assertThatThrownBy(() -> keyed(Store.SOON).timeout(ofDays(2)))
+        .hasMessageContaining("idempotencyWindow (1 day)");
+    assertThatThrownBy(
+            () -> Store.definition(ProviderSafety.IDEMPOTENT).idempotencyWindow(ofDays(1)))
+        .hasMessageContaining("requires PROVIDER_KEYED");
   }
 
   private void assertNotRepeatedAfter(Duration time, WorkContract<String, String> contract) {

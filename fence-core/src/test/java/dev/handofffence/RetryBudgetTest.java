@@ -3,13 +3,18 @@ package dev.handofffence;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Only failed attempts and their backoff use the retry budget. */
 class RetryBudgetTest {
@@ -78,6 +83,56 @@ class RetryBudgetTest {
     billing.charge(contract);
 
     assertThat(billing.charges()).isOne();
+  }
+
+  @Test
+  void snoozeAndRetryAfter_useNeitherAttemptsNorBudget() {
+    billing
+        .queue()
+        .enqueueAndCommit(contract.request("order", "x").retryPolicy(ONE_DAY.maxAge(ofHours(45))));
+    failAfter(Duration.ZERO);
+    billing.pass(ofHours(20));
+
+    for (WorkExit<String> exit :
+        List.<WorkExit<String>>of(
+            WorkExit.snooze("not_ready", ofDays(3)), WorkExit.throttled("http_429", ofDays(3)))) {
+      billing.exitWith(contract, exit);
+      billing.pass(ofHours(71));
+      billing.charge(contract);
+      assertThat(billing.charges()).isZero();
+      assertThat(billing.job("order").attempt()).isOne();
+      billing.pass(ofHours(1));
+    }
+
+    assertThat(failAfter(Duration.ZERO)).isEqualTo(WorkState.READY);
+  }
+
+  @Test
+  void jitter_spreadsRetriesBelowTheBackoff() {
+    billing
+        .queue()
+        .enqueueAllAndCommit(
+            IntStream.range(0, 10).mapToObj(n -> contract.request("order-" + n, "x")).toList());
+
+    billing.exitWith(contract, WorkExit.retryBeforeEffect("http_503"));
+
+    assertThat(store.operator().list(billing.all(), 10))
+        .extracting(job -> Duration.between(job.changedAt(), job.dueAt().orElseThrow()))
+        .hasSize(10)
+        .doesNotHaveDuplicates()
+        .allSatisfy(delay -> assertThat(delay).isBetween(ofHours(16), ofHours(20)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {-0.1, 1.1, Double.NaN})
+  void jitterOutOfRange_isRejected(double jitter) {
+    assertThatThrownBy(() -> ONE_DAY.jitter(jitter)).hasMessageContaining("between 0 and 1");
+  }
+
+  @Test
+  void snoozeOutOfRange_isClamped() {
+    assertThat(new WorkExit.Snooze<>("c", ofDays(-1)).delay()).hasMillis(100);
+    assertThat(new WorkExit.Throttled<>("c", ofDays(1_000_000)).delay()).hasDays(3_660);
   }
 
   private void enqueue() {

@@ -7,11 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A job does not run before the time that the application requested. */
 class StartTimeTest {
@@ -62,6 +66,82 @@ class StartTimeTest {
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(730)));
 
     assertRunsAfter(ofDays(730), contract);
+  }
+
+  @Test
+  void runAt_delaysTheJob() {
+    billing
+        .queue()
+        .enqueueAndCommit(contract.request("order", "x").runAt(Instant.now().plus(ofDays(3))));
+
+    assertRunsAfter(ofDays(3), contract);
+  }
+
+  @Test
+  void extremeTimes_areAccepted() {
+    Instant last = Instant.parse("9999-12-31T23:59:59.999999Z");
+    billing.queue().enqueueAndCommit(contract.request("future", "x").runAt(last));
+    billing.queue().enqueueAndCommit(contract.request("past", "x").runAt(Instant.MIN));
+
+    billing.charge(contract);
+
+    assertThat(billing.charges()).isOne();
+    assertThat(billing.job("future").dueAt()).contains(last);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 9})
+  void reschedule_movesTheJob(int days) {
+    billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(5)));
+
+    assertThat(reschedule(billing.queue(), days)).isEqualTo(RescheduleResult.RESCHEDULED);
+
+    assertRunsAfter(ofDays(days), contract);
+  }
+
+  @Test
+  void openReschedule_blocksClaimsAndCanBeRolledBack() throws SQLException {
+    billing.queue().enqueueAndCommit(contract.request("order", "x"));
+    try (Connection transaction = store.database.runtime().getConnection()) {
+      transaction.setAutoCommit(false);
+      reschedule(billing.queue().in(transaction), 3);
+      billing.charge(contract);
+      assertThat(billing.charges()).isZero();
+      transaction.rollback();
+    }
+
+    billing.charge(contract);
+
+    assertThat(billing.charges()).isOne();
+  }
+
+  @Test
+  void reschedule_reportsWhyTheJobWasNotMoved() {
+    WorkQueue queue = billing.queue();
+    assertThat(reschedule(queue, 1)).isEqualTo(RescheduleResult.NOT_FOUND);
+    queue.enqueueAndCommit(contract.request("order", "x").deadline(Instant.now().plus(ofDays(2))));
+    assertThat(reschedule(queue, 3)).isEqualTo(RescheduleResult.TOO_LATE);
+
+    store
+        .worker(contract, work -> WorkExit.failedWithoutEffect(reschedule(queue, 1).name()))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(billing.job("order").code()).contains("NOT_READY");
+    assertThat(reschedule(queue, 1)).isEqualTo(RescheduleResult.FINISHED);
+  }
+
+  @Test
+  void bulkReschedule_skipsScheduledJobs() {
+    billing.queue().enqueueAndCommit(contract.request("due", "x"));
+    billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
+
+    store.operator().reschedule(billing.all(), Instant.now().plus(ofDays(1)), AUDIT);
+
+    assertRunsAfter(ofDays(1), contract);
+  }
+
+  private RescheduleResult reschedule(WorkQueue queue, int days) {
+    return queue.reschedule(contract, "order", Instant.now().plus(ofDays(days)));
   }
 
   private void assertRunsAfter(Duration delay, WorkContract<String, String> type) {

@@ -3,15 +3,19 @@ package dev.handofffence.operator;
 import dev.handofffence.Problem;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** The number of jobs that an operator command changed or refused. Immutable. */
 public final class CommandResult {
 
   private final long changed;
+  private final Preview preview;
   private final Map<Problem, Long> refused = new EnumMap<>(Problem.class);
 
-  private CommandResult(long changed, Map<Problem, Long> refused) {
+  private CommandResult(long changed, Map<Problem, Long> refused, Preview preview) {
+    this.preview = preview;
     this.changed = changed;
     this.refused.putAll(refused);
   }
@@ -24,7 +28,22 @@ public final class CommandResult {
    * @return the result
    */
   public static CommandResult of(long changed, Map<Problem, Long> refused) {
-    return new CommandResult(changed, refused);
+    return new CommandResult(changed, refused, new Preview(List.of(), Map.of()));
+  }
+
+  /**
+   * Attaches the preview of a dry run.
+   *
+   * @param preview the jobs that would change
+   * @return a copy with this preview
+   */
+  public CommandResult withPreview(Preview preview) {
+    return new CommandResult(changed, refused, Objects.requireNonNull(preview, "preview"));
+  }
+
+  /** {@return the jobs that a dry run would change; no jobs for any other result} */
+  public Preview preview() {
+    return preview;
   }
 
   /**
@@ -44,7 +63,7 @@ public final class CommandResult {
    * Adds two results.
    *
    * @param other the result to add
-   * @return a new result with the sums
+   * @return a new result with the sums and without a preview
    */
   public CommandResult plus(CommandResult other) {
     Map<Problem, Long> sum = new EnumMap<>(refused);

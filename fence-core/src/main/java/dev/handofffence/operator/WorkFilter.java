@@ -3,10 +3,13 @@ package dev.handofffence.operator;
 import dev.handofffence.FenceException;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,8 @@ public final class WorkFilter {
   private final @Nullable String contract;
   private final @Nullable String code;
   private final @Nullable Instant since;
+  private final boolean includesScheduled;
+  private final @Nullable List<WorkRevision> jobs;
 
   private WorkFilter(
       @Nullable String key,
@@ -35,7 +40,14 @@ public final class WorkFilter {
       @Nullable String scope,
       @Nullable String contract,
       @Nullable String code,
-      @Nullable Instant since) {
+      @Nullable Instant since,
+      boolean includesScheduled,
+      @Nullable List<WorkRevision> jobs) {
+    if (jobs != null
+        && Stream.of(key, state, workId, revision, scope, contract, code, since)
+            .anyMatch(Objects::nonNull)) {
+      throw Arguments.invalid("WorkFilter.exactly() cannot be combined with other conditions");
+    }
     this.key = key;
     this.state = state;
     this.workId = workId;
@@ -44,11 +56,24 @@ public final class WorkFilter {
     this.contract = contract;
     this.code = code;
     this.since = since;
+    this.includesScheduled = includesScheduled;
+    this.jobs = jobs;
   }
 
   /** {@return a filter that matches every job in every scope} */
   public static WorkFilter all() {
-    return new WorkFilter(null, null, null, null, null, null, null, null);
+    return new WorkFilter(null, null, null, null, null, null, null, null, false, null);
+  }
+
+  /**
+   * Selects exactly the given jobs for a command. A job whose revision has changed is refused
+   * (DUR112). Adding a condition to this filter, or using it in a query, throws DUR100.
+   *
+   * @param jobs the approved jobs, usually from {@link Preview#jobs()}
+   * @return the filter
+   */
+  public static WorkFilter exactly(List<WorkRevision> jobs) {
+    return new WorkFilter(null, null, null, null, null, null, null, null, false, List.copyOf(jobs));
   }
 
   /**
@@ -91,7 +116,8 @@ public final class WorkFilter {
    */
   public WorkFilter withKey(String key) {
     Identifiers.check("key", key);
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -102,7 +128,8 @@ public final class WorkFilter {
    */
   public WorkFilter withState(WorkState state) {
     Objects.requireNonNull(state, "state");
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -113,7 +140,8 @@ public final class WorkFilter {
    */
   public WorkFilter withId(UUID workId) {
     Objects.requireNonNull(workId, "workId");
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -124,7 +152,8 @@ public final class WorkFilter {
    * @return a copy with this condition
    */
   public WorkFilter withRevision(long revision) {
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -136,7 +165,8 @@ public final class WorkFilter {
    */
   public WorkFilter withScope(String scope) {
     Identifiers.check("scope", scope);
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -147,7 +177,8 @@ public final class WorkFilter {
    */
   public WorkFilter withContract(String contract) {
     Objects.requireNonNull(contract, "contract");
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -159,7 +190,8 @@ public final class WorkFilter {
    */
   public WorkFilter withCode(String code) {
     Objects.requireNonNull(code, "code");
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
 
   /**
@@ -170,7 +202,33 @@ public final class WorkFilter {
    */
   public WorkFilter changedSince(Instant since) {
     Objects.requireNonNull(since, "since");
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since);
+    return new WorkFilter(
+        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+  }
+
+  /**
+   * Lets a bulk retry or reschedule move ready jobs whose {@linkplain WorkView#notBefore() start
+   * time} is in the future. By default they are skipped (DUR131).
+   *
+   * @return a copy with this setting
+   */
+  public WorkFilter includingScheduled() {
+    return new WorkFilter(key, state, workId, revision, scope, contract, code, since, true, jobs);
+  }
+
+  /** {@return whether a bulk retry or reschedule may move scheduled jobs} */
+  public boolean includesScheduled() {
+    return includesScheduled;
+  }
+
+  /** {@return the jobs passed to {@link #exactly}, if any} */
+  public Optional<List<WorkRevision>> jobs() {
+    return Optional.ofNullable(jobs);
+  }
+
+  /** {@return whether the filter identifies its jobs by key, ID or {@link #exactly}} */
+  public boolean namesJobs() {
+    return key != null || workId != null || jobs != null;
   }
 
   /** {@return the idempotency key, if set} */

@@ -6,6 +6,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.operator.StoreOperator;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,7 +26,8 @@ import javax.sql.DataSource;
  *
  * <p>A command applies to every job that matches its filter, in transactions of up to 500 jobs. To
  * resume an interrupted command, repeat it with the same {@link AuditInfo#commandId(String) command
- * ID}. Jobs that do not meet its preconditions are counted in {@link CommandResult#refused}.
+ * ID}. Jobs that do not meet its preconditions are counted in {@link CommandResult#refused}. A
+ * command throws DUR132 and changes nothing if its filter has a key that matches several jobs.
  *
  * <p>Thread-safe. Each transaction uses its own connection. Methods that access the database throw
  * {@link FenceException} DUR103 if it is unreachable, and DUR4xx if its schema is incompatible.
@@ -80,18 +82,37 @@ public interface WorkOperator {
   Optional<WorkContent> content(WorkView work);
 
   /**
-   * Makes ready, suspended, failed or canceled jobs due immediately, even if they have no attempts
-   * left. The provider key does not change.
+   * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
+   * ready job becomes due immediately; any other job keeps a future {@linkplain
+   * WorkView#notBefore() start time}. The provider key does not change.
    *
-   * <p>A job is refused if it is leased or past its maximum age (DUR116), has succeeded (DUR110),
-   * is past its deadline (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous
-   * effect that is unsafe to repeat (DUR117) must be {@linkplain #resolve resolved} first.
+   * <p>Unless the filter {@linkplain WorkFilter#namesJobs() names its jobs}, these are skipped
+   * (DUR131): scheduled jobs without {@link WorkFilter#includingScheduled()}, canceled jobs without
+   * {@link WorkFilter#withState}, and rejected jobs without {@link WorkFilter#withCode}.
+   *
+   * <p>A job is refused if it is leased (DUR116), has succeeded (DUR110), is past its deadline
+   * (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous effect that is unsafe
+   * to repeat (DUR117) or past its idempotency window (DUR130) must be {@linkplain #resolve
+   * resolved} first.
    *
    * @param filter the jobs to retry
    * @param audit the reason, actor and command ID
    * @return the number of changed and refused jobs
    */
   CommandResult retry(WorkFilter filter, AuditInfo audit);
+
+  /**
+   * Moves the next attempt of ready jobs. Scheduled jobs are skipped as in {@link #retry}. A job is
+   * refused if it is not ready (DUR110, DUR116), or if the time misses its deadline (DUR123) or
+   * idempotency window (DUR130).
+   *
+   * @param filter the jobs to move
+   * @param runAt an instant before the year 10000; a past instant makes the jobs due immediately
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
+   * @throws FenceException DUR100 if the time is out of range
+   */
+  CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit);
 
   /**
    * Records whether ambiguous effects happened. If the effect was applied, the job succeeds.
@@ -103,7 +124,8 @@ public interface WorkOperator {
    *     stores JSON
    * @param audit the reason, actor and command ID
    * @return the number of changed and refused jobs
-   * @throws FenceException DUR100 if the evidence is unknown or its result cannot be encoded
+   * @throws FenceException DUR100 if the evidence is unknown or its result cannot be encoded,
+   *     DUR132 if it has a result and several jobs match
    */
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit);
 
@@ -140,8 +162,14 @@ public interface WorkOperator {
   CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Creates an operator that evaluates job commands without changing anything. Its {@link
-   * #disableScope}, {@link #drain} and {@link #resume} methods throw {@link FenceException} DUR100.
+   * Creates an operator that evaluates commands without changing anything. Commands that have no
+   * preview, such as {@link #pause}, throw {@link FenceException} DUR100. To apply a command to
+   * exactly the jobs that were previewed:
+   *
+   * <pre>{@code
+   * Preview preview = operator.dryRun().retry(filter, audit).preview();
+   * operator.retry(WorkFilter.exactly(preview.jobs()), audit);
+   * }</pre>
    *
    * @return the dry-run operator
    */

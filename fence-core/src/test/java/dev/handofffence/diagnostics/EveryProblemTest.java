@@ -45,7 +45,11 @@ class EveryProblemTest {
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();
-      case EVIDENCE_REQUIRED -> fixture.resolutionWithoutItsResult();
+      case EVIDENCE_REQUIRED -> fixture.retryOfAnAmbiguousJob();
+      case NOT_REQUESTED -> fixture.bulkRetryOfACanceledJob();
+      case SEVERAL_JOBS_MATCH -> fixture.cancellationOfASharedKey();
+      case NOT_AMBIGUOUS -> fixture.secondResolution();
+      case RESULT_INVALID -> fixture.resolutionWithoutItsResult();
       case COMMAND_IN_PROGRESS -> fixture.cancellationOfLockedWork();
       case NO_LIVE_INVOCATION -> fixture.fenceAfterItsInvocation();
       case PERMIT_INVALID ->

@@ -143,6 +143,29 @@ final class ProblemFixture implements AutoCloseable {
     return suspensionOf(work);
   }
 
+  Problem retryOfAnAmbiguousJob() {
+    enqueue();
+    change("dispatch", "ambiguous = true");
+    return refused(operator().retry(WorkFilter.all(), TICKET));
+  }
+
+  Problem bulkRetryOfACanceledJob() {
+    assertDone(operator().cancel(about(SCOPE, enqueue()), TICKET));
+    return refused(operator().retry(WorkFilter.all(), TICKET));
+  }
+
+  Problem cancellationOfASharedKey() {
+    enqueue();
+    queue().scope("shop-2").enqueueAndCommit(SEND.request("c", "a note"));
+    return thrownBy(() -> operator().cancel(WorkFilter.byKey("c"), TICKET));
+  }
+
+  Problem secondResolution() {
+    suspendedByAnExecutorThatThrows();
+    assertDone(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+    return refused(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+  }
+
   Problem retryPastTheWindow() {
     UUID work = enqueue();
     change("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");

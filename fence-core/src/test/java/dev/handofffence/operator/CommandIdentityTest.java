@@ -144,7 +144,7 @@ class CommandIdentityTest {
     AuditInfo audit = TICKET.commandId("INC-5");
     assertRefused(
         fixture.operator().resolve(about(scope, work), Evidence.applied(null), audit),
-        Problem.EVIDENCE_REQUIRED);
+        Problem.RESULT_INVALID);
 
     assertDone(fixture.operator().resolve(about(scope, work), Evidence.applied("x"), audit));
 

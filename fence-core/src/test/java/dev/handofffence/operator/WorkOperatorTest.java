@@ -198,7 +198,7 @@ class WorkOperatorTest {
         .runOnce(10, Duration.ofMinutes(5));
 
     assertThat(operator.resolve(byKey("order-1"), Evidence.applied("ch_17"), AUDIT).refused())
-        .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
+        .containsExactly(Map.entry(Problem.RESULT_INVALID, 1L));
     operator.resolve(
         byKey("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), AUDIT);
 
@@ -291,10 +291,10 @@ class WorkOperatorTest {
   void dryRun_neverDisablesAScopeOrDrainsAWorker() {
     enqueue(contract(ProviderSafety.PROVIDER_KEYED), "tenant-a", "order-1");
 
-    assertThatThrownBy(() -> operator.dryRun().disableScope("tenant-a", AUDIT))
-        .hasMessageContaining("dry runs");
-    assertThatThrownBy(() -> operator.dryRun().drain(UUID.randomUUID()))
-        .hasMessageContaining("dry runs");
+    assertThat(operator.dryRun().disableScope("tenant-a", AUDIT)).isOne();
+    assertThatThrownBy(() -> operator.dryRun().disableScope("unknown", AUDIT))
+        .hasMessageContaining("DUR113");
+    assertThat(operator.dryRun().drain(UUID.randomUUID())).isFalse();
     assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.ACTIVE);
   }
 

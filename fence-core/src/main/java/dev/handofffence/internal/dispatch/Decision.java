@@ -10,6 +10,8 @@ public enum Decision {
   NOT_APPLIED,
   /** The job gets another attempt immediately. */
   RETRIED,
+  /** The job gets a new start time. */
+  RESCHEDULED,
   /** The cause of the suspension has been removed. */
   RELEASED
 }

@@ -2,20 +2,30 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 
-/** Applies one command to any number of jobs, in one transaction per batch. */
+/** Applies one command to any number of jobs, in one transaction per batch. Not thread-safe. */
 final class BulkCommand {
+
+  private static final int BATCH_SIZE = 500;
 
   private final DataSource dataSource;
   private final StoreIdentity store;
@@ -23,6 +33,11 @@ final class BulkCommand {
   private final AuditInfo audit;
   private final WorkFilter filter;
   private final boolean dryRun;
+  private final Consumer<CommandResult> listener;
+
+  private final List<WorkRevision> previewed = new ArrayList<>();
+  private final Map<String, Long> counts = new TreeMap<>();
+  private CommandResult total = CommandResult.of(0, Map.of());
 
   BulkCommand(
       DataSource dataSource,
@@ -30,22 +45,89 @@ final class BulkCommand {
       CommandSpec spec,
       AuditInfo audit,
       WorkFilter filter,
-      boolean dryRun) {
+      boolean dryRun,
+      Consumer<CommandResult> listener) {
     this.dataSource = dataSource;
     this.store = store;
     this.spec = spec;
     this.audit = audit;
     this.filter = filter;
     this.dryRun = dryRun;
+    this.listener = listener;
   }
 
-  /**
-   * Applies the command to jobs of one scope. After a lock timeout, the batch is bisected so that
-   * only the locked jobs are refused.
-   */
-  CommandResult execute(List<WorkView> jobs) {
+  CommandResult execute(List<Long[]> scopeBatches) {
+    if (filter.key().isPresent() || spec.result() != null) {
+      List<WorkRevision> matches = new ArrayList<>();
+      select(
+          scopeBatches,
+          page -> {
+            matches.addAll(page);
+            requireAtMostOne(matches);
+          });
+      apply(matches);
+    } else {
+      select(scopeBatches, this::apply);
+    }
+    return total.withPreview(new Preview(previewed, counts));
+  }
+
+  private void requireAtMostOne(List<WorkRevision> matches) {
+    if (matches.size() > 1) {
+      throw new FenceException(
+          Problem.SEVERAL_JOBS_MATCH,
+          filter.key().isPresent()
+              ? "the key exists in several scopes or contracts"
+              : "a result can resolve only one job");
+    }
+  }
+
+  private void select(List<Long[]> scopeBatches, Consumer<List<WorkRevision>> pages) {
+    if (filter.jobs().isPresent()) {
+      pages.accept(filter.jobs().get());
+      return;
+    }
+    Source source = Search.source(filter, spec.defaultSource());
+    for (Long[] scopes : scopeBatches) {
+      Search search = new Search(dataSource, filter, scopes, source);
+      List<WorkRevision> first = nextPage(search);
+      if (search.isAtEnd()) {
+        pages.accept(first);
+        continue;
+      }
+      for (Long scopeKey : scopes) { // large results are faster to read one scope at a time
+        Search ofScope = new Search(dataSource, filter, new Long[] {scopeKey}, source);
+        while (!ofScope.isAtEnd()) {
+          pages.accept(nextPage(ofScope));
+        }
+      }
+    }
+  }
+
+  private static List<WorkRevision> nextPage(Search search) {
+    return Objects.requireNonNull(search.next()).jobs().stream().map(BulkCommand::seen).toList();
+  }
+
+  private static WorkRevision seen(WorkView work) {
+    return new WorkRevision(work.scope(), work.workId(), work.revision());
+  }
+
+  private void apply(List<WorkRevision> jobs) {
+    Map<String, List<WorkRevision>> byScope = new LinkedHashMap<>();
+    jobs.forEach(job -> byScope.computeIfAbsent(job.scope(), scope -> new ArrayList<>()).add(job));
+    for (List<WorkRevision> ofScope : byScope.values()) {
+      for (int from = 0; from < ofScope.size(); from += BATCH_SIZE) {
+        int to = Math.min(from + BATCH_SIZE, ofScope.size());
+        total = total.plus(applyOrBisect(ofScope.subList(from, to)));
+        listener.accept(total);
+      }
+    }
+  }
+
+  /** After a lock timeout, the batch is bisected so that only the locked jobs are refused. */
+  private CommandResult applyOrBisect(List<WorkRevision> jobs) {
     try {
-      return executeBatch(jobs);
+      return applyBatch(jobs);
     } catch (FenceException e) {
       if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
         throw e;
@@ -53,22 +135,31 @@ final class BulkCommand {
         return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
       }
       int half = jobs.size() / 2;
-      return execute(jobs.subList(0, half)).plus(execute(jobs.subList(half, jobs.size())));
+      return applyOrBisect(jobs.subList(0, half))
+          .plus(applyOrBisect(jobs.subList(half, jobs.size())));
     }
   }
 
-  private CommandResult executeBatch(List<WorkView> jobs) {
-    Map<UUID, OptionalLong> revisions =
-        jobs.stream().collect(Collectors.toMap(WorkView::workId, this::revision));
+  private CommandResult applyBatch(List<WorkRevision> jobs) {
+    Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
+    jobs.forEach(job -> revisions.put(job.workId(), revision(job)));
     CommandBatch batch = new CommandBatch(store, spec, audit, jobs.get(0).scope(), revisions);
-    return dryRun ? batch.dryRun(dataSource) : batch.execute(dataSource);
+    return dryRun ? batch.dryRun(dataSource, this::preview) : batch.execute(dataSource);
+  }
+
+  private void preview(LockedWork work) {
+    WorkView view = work.view();
+    String state = work.isScheduled() ? "scheduled" : view.state().name().toLowerCase(Locale.ROOT);
+    String label = String.join(" ", view.contractName(), state, view.code().orElse(""));
+    previewed.add(seen(view));
+    counts.merge(label.strip(), 1L, Long::sum);
   }
 
   /**
    * Returns the revision that the job must still have. A job selected by state or code may stop
    * matching before it is locked. A job selected by ID or key can be canceled at any revision.
    */
-  private OptionalLong revision(WorkView work) {
+  private OptionalLong revision(WorkRevision work) {
     if (filter.revision().isPresent()) {
       return OptionalLong.of(filter.revision().get());
     }

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -105,19 +106,21 @@ final class CommandBatch {
   }
 
   /** Evaluates the command without locking or writing. */
-  CommandResult dryRun(DataSource dataSource) {
+  CommandResult dryRun(DataSource dataSource, Consumer<LockedWork> eligible) {
     Binds binds = command.binds(jobs.keySet());
-    return AutocommitConnection.with(
-        dataSource,
-        operation(),
-        connection ->
-            evaluate(
+    Evaluation evaluation =
+        AutocommitConnection.with(
+            dataSource,
+            operation(),
+            connection ->
+                evaluate(
                     new RoundTrip()
                         .add(CommandSql.PREAMBLE, binds)
                         .add(CommandSql.READ, binds)
                         .add(DecisionSql.READ, binds)
-                        .send(connection, null))
-                .result());
+                        .send(connection, null)));
+    evaluation.eligible.forEach(eligible);
+    return evaluation.result();
   }
 
   private String operation() {
@@ -197,6 +200,7 @@ final class CommandBatch {
               .set(DecisionSql.DECISION, TransitionSql.text(spec.decision()))
               .set(DecisionSql.RESULT_ARRAY, new byte[][] {result == null ? null : result.bytes()})
               .set(DecisionSql.RESTORED, spec.wasRestored())
+              .set(DecisionSql.START_TIME, spec.startTime().toString())
               .set(CommandSql.AFFECTED, 1L));
     }
   }

@@ -16,6 +16,8 @@ public enum CommandKind {
   RESET_LIMIT,
   RETRY,
 
+  RESCHEDULE,
+
   RELEASE,
 
   DISABLE_SCOPE;

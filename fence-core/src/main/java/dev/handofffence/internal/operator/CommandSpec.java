@@ -7,6 +7,8 @@ import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param result the result of the effect, or null if there is none
  * @param wasRestored whether commits of earlier epochs may have been lost
  * @param refusal returns why a job is refused, or null if it is eligible
+ * @param startTime the new start time; used only by a reschedule
  */
 record CommandSpec(
     CommandKind kind,
@@ -26,7 +29,18 @@ record CommandSpec(
     Decision decision,
     @Nullable KnownResult result,
     boolean wasRestored,
-    Function<LockedWork, @Nullable Problem> refusal) {
+    Function<LockedWork, @Nullable Problem> refusal,
+    Instant startTime) {
+
+  private CommandSpec(
+      CommandKind kind,
+      Source defaultSource,
+      Decision decision,
+      @Nullable KnownResult result,
+      boolean wasRestored,
+      Function<LockedWork, @Nullable Problem> refusal) {
+    this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH);
+  }
 
   static CommandSpec cancel() {
     return new CommandSpec(
@@ -49,24 +63,45 @@ record CommandSpec(
           if (!isSuspended(work)) {
             return Problem.TRANSITION_REJECTED;
           }
-          boolean isProof =
-              work.isAmbiguous()
-                  && (kind == CommandKind.RESOLVE || !isManual(work))
-                  && (result == null
-                      ? !isApplied || !isManual(work) || !hasResult(work)
-                      : result.isCompatible(work.resultFormat()));
-          return isProof ? null : Problem.EVIDENCE_REQUIRED;
+          if (!work.isAmbiguous()) {
+            return Problem.NOT_AMBIGUOUS;
+          } else if (kind != CommandKind.RESOLVE && isManual(work)) {
+            return Problem.EVIDENCE_REQUIRED;
+          }
+          boolean resultFits =
+              result == null
+                  ? !isApplied || !isManual(work) || !hasResult(work)
+                  : result.isCompatible(work.resultFormat());
+          return resultFits ? null : Problem.RESULT_INVALID;
         });
   }
 
-  static CommandSpec retry() {
+  static CommandSpec retry(WorkFilter filter) {
     return new CommandSpec(
         CommandKind.RETRY,
         Source.NOT_SUCCEEDED,
         Decision.RETRIED,
         null,
         true,
-        CommandSpec::retryRefusal);
+        work -> isRequested(work, filter) ? retryRefusal(work) : Problem.NOT_REQUESTED);
+  }
+
+  static CommandSpec reschedule(WorkFilter filter, Instant startTime) {
+    return new CommandSpec(
+        CommandKind.RESCHEDULE,
+        Source.UNFINISHED,
+        Decision.RESCHEDULED,
+        null,
+        true,
+        work -> {
+          if (work.view().state() != WorkState.READY) {
+            return Problem.TRANSITION_REJECTED;
+          }
+          return isRequested(work, filter)
+              ? work.refusalToStartAt(startTime)
+              : Problem.NOT_REQUESTED;
+        },
+        startTime);
   }
 
   static CommandSpec release(boolean wasRestored) {
@@ -96,8 +131,19 @@ record CommandSpec(
   /** Returns the arguments that are part of the command's fingerprint. */
   String content() {
     return decision
+        + (decision == Decision.RESCHEDULED ? " " + startTime : "")
         + (wasRestored ? " restored" : "")
         + (result == null ? "" : " " + HexFormat.of().formatHex(result.bytes()));
+  }
+
+  /** A broad filter must not start jobs that were deliberately delayed or stopped. */
+  private static boolean isRequested(LockedWork work, WorkFilter filter) {
+    if (filter.namesJobs()) {
+      return true;
+    } else if (work.view().state() == WorkState.CANCELED) {
+      return filter.state().isPresent();
+    }
+    return !work.isScheduled() || filter.includesScheduled();
   }
 
   private static @Nullable Problem retryRefusal(LockedWork work) {

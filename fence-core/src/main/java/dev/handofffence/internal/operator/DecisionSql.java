@@ -71,6 +71,9 @@ final class DecisionSql {
   /** Whether commits may have been lost. If so, a missing permit does not rule out an effect. */
   static final Param<Boolean> RESTORED = param("restored", SQLDataType.BOOLEAN);
 
+  /** The new start time of a reschedule, in ISO 8601 format. Other commands ignore it. */
+  static final Param<String> START_TIME = param("start_time", SQLDataType.CLOB);
+
   /** Bound as a one-element array, because the result may be null. */
   private static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
@@ -273,7 +276,10 @@ final class DecisionSql {
             .eq(inline(TransitionSql.text(Decision.RETRIED)))
             .and(DISPATCH.STATE.eq(inline(DispatchState.ready)))
             .and(DISPATCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH));
-    return when(startsEarly.not(), DISPATCH.NOT_BEFORE);
+    return when(
+            DECISION.eq(inline(TransitionSql.text(Decision.RESCHEDULED))),
+            START_TIME.cast(SQLDataType.INSTANT))
+        .when(startsEarly.not(), DISPATCH.NOT_BEFORE);
   }
 
   private static Field<Instant> cancelRequestedAt() {

@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
@@ -51,6 +52,14 @@ final class DisableSql {
                   .forKeyShare()));
 
   static final Field<Integer> SUSPENDED = count().as("suspended");
+
+  /** Counts the jobs that {@link #SUSPEND_ALL} would change. */
+  static final Statement COUNT =
+      Statement.ofRows(
+          select(SUSPENDED)
+              .from(DISPATCH)
+              .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+              .and(DISPATCH.STATE.ne(inline(DispatchState.suspended))));
 
   static final Statement SUSPEND_ALL = suspendAll();
 

@@ -51,4 +51,9 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now) {
   boolean isFailedOrCanceled() {
     return view.state() == WorkState.FAILED || view.state() == WorkState.CANCELED;
   }
+
+  /** Whether the job is ready and waits for the start time that the application requested. */
+  boolean isScheduled() {
+    return view.state() == WorkState.READY && view.notBefore().filter(now::isBefore).isPresent();
+  }
 }

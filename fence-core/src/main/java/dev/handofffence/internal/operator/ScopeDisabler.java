@@ -4,12 +4,14 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
@@ -50,6 +52,25 @@ public final class ScopeDisabler {
                 operator,
                 "Disabling a scope",
                 transaction -> disable(transaction, command, binds)));
+  }
+
+  /** Returns the number of jobs that {@link #disable} would suspend, without locking or writing. */
+  long dryRun(String scope, AuditInfo audit) {
+    Binds binds =
+        new Command(CommandKind.DISABLE_SCOPE, scope, audit, "")
+            .binds(List.of(CommandPreambleSql.NO_WORK));
+    RoundTrip count =
+        new RoundTrip()
+            .add(CommandSql.PREAMBLE, binds)
+            .add(CommandSql.READ, binds)
+            .add(Script.of(DisableSql.COUNT), binds);
+    Results results =
+        AutocommitConnection.with(
+            operator, "Counting the jobs of a scope", connection -> count.send(connection, null));
+    if (!CommandState.of(results, store).scopeExists()) {
+      throw new FenceException(Problem.SCOPE_NOT_FOUND);
+    }
+    return results.of(DisableSql.COUNT).single().get(DisableSql.SUSPENDED);
   }
 
   private long disable(Connection transaction, Command command, Binds binds) throws SQLException {

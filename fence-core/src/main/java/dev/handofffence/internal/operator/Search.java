@@ -11,9 +11,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -45,15 +43,7 @@ final class Search {
   }
 
   /** The matches among one page of candidates. */
-  record Page(List<WorkView> jobs) {
-
-    Iterable<List<WorkView>> byScope() {
-      Map<String, List<WorkView>> groups = new LinkedHashMap<>();
-      jobs.forEach(
-          work -> groups.computeIfAbsent(work.scope(), scope -> new ArrayList<>()).add(work));
-      return groups.values();
-    }
-  }
+  record Page(List<WorkView> jobs) {}
 
   /** Chooses the narrowest candidate set for a filter. */
   static Source source(WorkFilter filter, Source defaultSource) {

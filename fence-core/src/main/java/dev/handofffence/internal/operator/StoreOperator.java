@@ -32,6 +32,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.operator.WorkerView;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -42,7 +43,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
 /** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
 public final class StoreOperator implements WorkOperator {
@@ -107,6 +107,9 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<WorkView> list(WorkFilter filter, int limit) {
     Arguments.between("limit", limit, 1, MAX_ROWS);
+    if (filter.jobs().isPresent()) {
+      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
+    }
 
     List<WorkView> found = new ArrayList<>();
     store();
@@ -135,7 +138,13 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public CommandResult retry(WorkFilter filter, AuditInfo audit) {
-    return execute(CommandSpec.retry(), filter, audit);
+    return execute(CommandSpec.retry(filter), filter, audit);
+  }
+
+  @Override
+  public CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit) {
+    return execute(
+        CommandSpec.reschedule(filter, Arguments.startTime("runAt", runAt)), filter, audit);
   }
 
   @Override
@@ -175,39 +184,17 @@ public final class StoreOperator implements WorkOperator {
     StoreIdentity store = store();
 
     AuditInfo complete = complete(audit);
-    BulkCommand commands = new BulkCommand(dataSource, store, spec, complete, filter, dryRun);
-    Source source = Search.source(filter, spec.defaultSource());
     List<Long[]> scopes = scopeKeyBatches(filter);
-    CommandResult sum = CommandResult.of(0, Map.of());
-    for (Long[] batch : scopes) {
-      Search batchSearch = new Search(dataSource, filter, batch, source);
-      Search.Page first = batchSearch.next();
-      if (batchSearch.isAtEnd()) {
-        sum = execute(commands, first, sum);
-      } else {
-        for (Long scopeKey : batch) { // large results are faster to read one scope at a time
-          Search scopeSearch = new Search(dataSource, filter, new Long[] {scopeKey}, source);
-          for (Search.Page page = scopeSearch.next(); page != null; page = scopeSearch.next()) {
-            sum = execute(commands, page, sum);
-          }
-        }
-      }
+    if (spec.result() != null && !filter.namesJobs() && totalChanged(spec, complete, scopes) > 0) {
+      // The command is a repeat, and the filter may match another job by now.
+      return CommandResult.of(dryRun ? 0 : 1, Map.of());
     }
+    CommandResult sum =
+        new BulkCommand(dataSource, store, spec, complete, filter, dryRun, listener)
+            .execute(scopes);
     return dryRun || audit.commandId().isEmpty()
         ? sum
         : CommandResult.of(totalChanged(spec, complete, scopes), sum.refused());
-  }
-
-  private CommandResult execute(
-      BulkCommand commands, Search.@Nullable Page page, CommandResult before) {
-    CommandResult sum = before;
-    if (page != null) {
-      for (List<WorkView> ofScope : page.byScope()) {
-        sum = sum.plus(commands.execute(ofScope));
-        listener.accept(sum);
-      }
-    }
-    return sum;
   }
 
   /** Counts the jobs changed by this and all earlier calls with the same command ID. */
@@ -266,7 +253,10 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public long disableScope(String scope, AuditInfo audit) {
-    rejectDryRun("disableScope");
+    if (dryRun) {
+      return new ScopeDisabler(store(), dataSource)
+          .dryRun(Identifiers.check("scope id", scope), complete(audit));
+    }
     return new ScopeDisabler(store(), dataSource)
         .disable(Identifiers.check("scope id", scope), complete(audit), DISABLE_TIMEOUT);
   }
@@ -369,7 +359,10 @@ public final class StoreOperator implements WorkOperator {
   }
 
   private boolean setDraining(UUID workerId, boolean drain) {
-    rejectDryRun(drain ? "drain" : "resume");
+    if (dryRun) {
+      return workers().stream()
+          .anyMatch(w -> w.workerId().equals(workerId) && w.stoppedAt().isEmpty());
+    }
     store();
     Binds binds =
         new Binds().set(WorkerListSql.WORKER_ID, workerId).set(WorkerListSql.DRAIN, drain);

@@ -1,20 +1,24 @@
 package dev.handofffence.internal.queue;
 
 import dev.handofffence.EnqueueResult;
+import dev.handofffence.RescheduleResult;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.CallersTransaction;
-import dev.handofffence.internal.operator.Cancellation;
+import dev.handofffence.internal.operator.ApplicationCommands;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.jooq.Configuration;
 
 /** An immutable view of a queue, bound to a scope and optionally to a transaction. */
@@ -138,6 +142,21 @@ public final class StoreQueue implements WorkQueue {
   }
 
   @Override
+  public RescheduleResult reschedule(WorkContract<?, ?> contract, String key, Instant runAt) {
+    Instant startTime = Arguments.startTime("runAt", runAt);
+    return transactions.write(
+        "Rescheduling a job",
+        scope,
+        connection -> {
+          Optional<UUID> id = find(connection, contract, key).map(Work::id);
+          return id.isEmpty()
+              ? RescheduleResult.NOT_FOUND
+              : new ApplicationCommands(connection, context.store(), scope)
+                  .reschedule(id.get(), startTime);
+        });
+  }
+
+  @Override
   public <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key) {
     return transactions.write(
         "Canceling a job",
@@ -148,7 +167,7 @@ public final class StoreQueue implements WorkQueue {
             return found;
           }
           // A finished job is locked too, so that the commit waits for the synchronous standby.
-          Cancellation.cancel(connection, context.store(), scope, found.get().id());
+          new ApplicationCommands(connection, context.store(), scope).cancel(found.get().id());
           return find(connection, contract, key);
         });
   }

@@ -2,12 +2,14 @@ package dev.handofffence.internal.model;
 
 import static dev.handofffence.internal.model.Contract.Safety.IDEMPOTENT;
 import static dev.handofffence.internal.model.Contract.Safety.MANUAL_RESOLUTION;
+import static dev.handofffence.internal.model.Contract.Safety.PROVIDER_KEYED;
 import static dev.handofffence.internal.model.Contract.Safety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Part.DISABLING;
 import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
 import static dev.handofffence.internal.model.Setup.Part.FENCE;
+import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Part.RESTORE;
 import static dev.handofffence.internal.model.Setup.Part.ROTATION;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +32,7 @@ class ProtocolTest {
         Setup.of(IDEMPOTENT, 2, 1),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1),
         Setup.of(IDEMPOTENT, 2, 0, FENCE, DEADLINE),
+        Setup.of(PROVIDER_KEYED, 2, 0, FENCE, COMMANDS, KEY_EXPIRY),
         Setup.of(IDEMPOTENT, 2, 0, FENCE, COMMANDS),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, COMMANDS),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, COMMANDS),

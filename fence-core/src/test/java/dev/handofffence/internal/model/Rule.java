@@ -40,6 +40,7 @@ enum Rule {
 
   // Section 5: attempt outcomes
   UNKNOWN_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
+  REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
 

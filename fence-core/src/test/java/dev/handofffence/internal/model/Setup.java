@@ -17,6 +17,8 @@ record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
     FENCE,
     /** The job has a deadline, which may pass. */
     DEADLINE,
+    /** The provider may forget the key of an ambiguous job. */
+    KEY_EXPIRY,
     /** The job can be canceled and retried by an operator. */
     COMMANDS,
     /** The scope may be disabled. */

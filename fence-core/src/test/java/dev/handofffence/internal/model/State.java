@@ -104,6 +104,7 @@ final class State {
     actors[OPERATOR].visitOperator(visited, now.revision);
     now.leaseEnded = visited.flag(now.leaseEnded);
     now.deadlinePassed = visited.flag(now.deadlinePassed);
+    now.windowPassed = visited.flag(now.windowPassed);
     effects = visited.number(effects, 2);
     ackedEnqueue = visited.flag(ackedEnqueue);
     ackedOutcome = visited.flag(ackedOutcome);

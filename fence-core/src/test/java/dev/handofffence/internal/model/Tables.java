@@ -70,6 +70,7 @@ final class Tables {
   boolean leaseEnded;
 
   boolean deadlinePassed;
+  boolean windowPassed;
 
   /** Indexed by lease generation; index 0 is unused. */
   final Permit[] permits;
@@ -111,6 +112,7 @@ final class Tables {
     copy.leaseEnded = leaseEnded;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
+    copy.windowPassed = windowPassed;
     System.arraycopy(permits, 0, copy.permits, 0, permits.length);
     return copy;
   }

@@ -43,6 +43,7 @@ final class Transitions {
   boolean mayClaim(Tables t, int epoch) {
     return t.dispatch == READY
         && t.dispatchEpoch == epoch
+        && !missesWindow(t)
         && !(t.deadlinePassed && has(Rule.CLAIM_BEFORE_DEADLINE));
   }
 
@@ -88,7 +89,8 @@ final class Transitions {
   /** Returns whether the job needs recovery by a worker. */
   boolean isOverdue(Tables t) {
     return !t.isOfOlderEpoch()
-        && ((t.dispatch == LEASED && t.leaseEnded) || (t.dispatch == READY && t.deadlinePassed));
+        && ((t.dispatch == LEASED && t.leaseEnded)
+            || (t.dispatch == READY && (t.deadlinePassed || missesWindow(t))));
   }
 
   void settleOverdue(Tables t) {
@@ -180,6 +182,7 @@ final class Transitions {
 
   /** No effect happened, and none can happen any more. */
   void proveNotApplied(Tables t) {
+    t.windowPassed = false;
     for (int g = 1; g <= t.generation; g++) {
       if (t.permits[g] == Permit.UNRESOLVED) {
         t.permits[g] = Permit.NO_EFFECT;
@@ -200,6 +203,7 @@ final class Transitions {
     boolean isRepeatable = contract.repeats() || !has(Rule.RETRY_ONLY_IF_SAFE);
     return !t.scopeDisabled
         && !t.deadlinePassed
+        && !missesWindow(t)
         && (hasEndedWithoutEffect(t)
             || (isOpen && !t.cancelRequested && (isRepeatable || !isAmbiguous(t))));
   }
@@ -248,6 +252,8 @@ final class Transitions {
       writeDispatch(t, SUSPENDED, Reason.SCOPE_DISABLED);
     } else if (t.declined >= MAX_DECODE_FAILURES && !t.cancelRequested) {
       writeDispatch(t, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
+    } else if (missesWindow(t)) {
+      writeDispatch(t, SUSPENDED, Reason.RECONCILIATION_REQUIRED);
     } else if (wantsMore && hasMore && isSafe) {
       writeDispatch(t, READY, Reason.NONE);
     } else if (t.ambiguous) {
@@ -273,6 +279,10 @@ final class Transitions {
     t.declined = 0;
     t.cancelRequested = false;
     t.ambiguous = false;
+  }
+
+  private boolean missesWindow(Tables t) {
+    return t.ambiguous && t.windowPassed && has(Rule.REPEAT_WITHIN_WINDOW);
   }
 
   private boolean has(Rule rule) {

@@ -147,6 +147,7 @@ final class Workers extends Steps {
       n.expect(n.now.isInLedger(self) || !setup.has(Part.FENCE), Invariant.COMMITTED_IS_TRUE);
     }
     n.expect(n.effects == 0 || setup.contract().repeats(), Invariant.NO_SECOND_EFFECT);
+    n.expect(n.effects == 0 || !n.now.windowPassed, Invariant.NO_SECOND_EFFECT);
     n.effects = Math.min(2, n.effects + 1);
     ends(exit).on(n, self);
   }

@@ -7,6 +7,7 @@ import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Work;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Environment events: expiry, crashes and restores. */
 final class World extends Steps {
@@ -22,6 +23,9 @@ final class World extends Steps {
     }
     if (setup.has(Part.DEADLINE) && s.now.work != Work.ABSENT && !s.now.deadlinePassed) {
       move(WORLD, "the deadline passes", (n, self) -> n.now.deadlinePassed = true);
+    }
+    if (setup.has(Part.KEY_EXPIRY) && s.now.ambiguous && !s.now.windowPassed && !canSend()) {
+      move(WORLD, "the provider forgets the key", (n, self) -> n.now.windowPassed = true);
     }
     boolean canLoseSomething = s.packTables() != s.flushed;
     for (int i = 0; i < State.WORKERS; i++) {
@@ -43,6 +47,13 @@ final class World extends Steps {
     if (setup.has(Part.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
       restore();
     }
+  }
+
+  /** The window reserves the attempt timeout, so an attempt ends before the key expires. */
+  private boolean canSend() {
+    return Stream.of(s.actors)
+        .limit(State.WORKERS)
+        .anyMatch(worker -> worker.step != Step.IDLE && worker.step != Step.ENDED);
   }
 
   private static void crash(State n) {

@@ -72,7 +72,7 @@ class ResolutionTest {
   @Test
   void appliedWithManualResolution_needsAResult() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
-    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
+    assertRefused("resolve", work, Evidence.applied(null), Problem.RESULT_INVALID);
     assertRefused("reconcile", work, Evidence.applied("sent"), Problem.EVIDENCE_REQUIRED);
 
     assertDone(submitEvidence("resolve", work, Evidence.applied("sent")));
@@ -98,7 +98,7 @@ class ResolutionTest {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
     for (Object result : List.of(List.of(1), new byte[] {'1'})) {
       OneDecision.assertRefused(
-          fixture.resolve(scope, work, Evidence.applied(result)), Problem.EVIDENCE_REQUIRED);
+          fixture.resolve(scope, work, Evidence.applied(result)), Problem.RESULT_INVALID);
     }
 
     UUID claimed = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -110,7 +110,7 @@ class ResolutionTest {
     OneDecision.assertRefused(
         writer.record(
             fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),
-        Problem.EVIDENCE_REQUIRED);
+        Problem.RESULT_INVALID);
   }
 
   @ParameterizedTest
@@ -203,8 +203,8 @@ class ResolutionTest {
   void unambiguousJob_refusesEvidence() {
     UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
 
-    assertRefused("resolve", work, Evidence.applied(null), Problem.EVIDENCE_REQUIRED);
-    assertRefused("reconcile", work, Evidence.notApplied(), Problem.EVIDENCE_REQUIRED);
+    assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
+    assertRefused("reconcile", work, Evidence.notApplied(), Problem.NOT_AMBIGUOUS);
   }
 
   @ParameterizedTest

@@ -32,9 +32,9 @@ class StoredDigestsTest {
   void digests_areStable() {
     assertThat(fingerprint(BASE, "payload"))
         .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
-    assertThat(key(BASE)).isEqualTo(-7758570691974632167L);
+    assertThat(key(BASE)).isEqualTo(-8614175740377599303L);
     assertThat(new ContractRow(BASE, Optional.of(schedule(3))).key())
-        .isEqualTo(7052015777992817941L);
+        .isEqualTo(-7688123167226248924L);
   }
 
   @Test

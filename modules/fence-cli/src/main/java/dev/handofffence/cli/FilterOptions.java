@@ -59,11 +59,6 @@ final class FilterOptions {
             + (isFiltered() ? " and matches the other filters." : ". Keys must match exactly.");
   }
 
-  /** Whether the key matches several jobs, in different scopes or contracts. */
-  boolean matchesSeveralJobs(WorkOperator operator, WorkFilter filter) {
-    return key != null && operator.list(filter, 2).size() > 1;
-  }
-
   /**
    * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
    */

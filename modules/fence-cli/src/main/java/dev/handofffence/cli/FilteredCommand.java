@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
@@ -20,8 +22,7 @@ abstract class FilteredCommand extends StoreCommand {
   @Option(names = "--all", description = "Selects all jobs. Required if no key or filter is given.")
   private boolean selectsAll;
 
-  @Option(names = "--dry-run", description = "Reports the result without changing anything.")
-  private boolean isDryRun;
+  @Mixin private Confirmation confirmation;
 
   private long reportedAt = System.nanoTime();
 
@@ -35,13 +36,32 @@ abstract class FilteredCommand extends StoreCommand {
     }
     WorkOperator operator = operator().onProgress(this::report);
     WorkFilter filter = filters.filter(operator);
-    if (filters.matchesSeveralJobs(operator, filter)) {
-      err().println("The key matches several jobs. Add --scope or --contract, or pass the job ID.");
+    try {
+      return confirmAndExecute(operator, filter, audit.toAuditInfo());
+    } catch (FenceException e) {
+      if (e.problem() != Problem.SEVERAL_JOBS_MATCH) {
+        throw e;
+      }
+      err().println(e.getMessage());
+      err().println("Pass the job ID, or the key with --scope or --contract.");
       return Exit.USAGE;
     }
-    CommandResult result =
-        execute(isDryRun ? operator.dryRun() : operator, filter, audit.toAuditInfo());
-    return Output.printResult(this, result, isDryRun);
+  }
+
+  private int confirmAndExecute(WorkOperator operator, WorkFilter filter, AuditInfo info) {
+    if (confirmation.isDryRun) {
+      return Output.printResult(this, execute(operator.dryRun(), filter, info), true);
+    } else if (confirmation.isAssumed || filter.namesJobs()) {
+      return Output.printResult(this, execute(operator, filter, info), false);
+    }
+    CommandResult dryRun = execute(operator.dryRun(), filter, info);
+    Output.printCounts(err(), dryRun);
+    if (dryRun.changed() > 0
+        && !confirmation.ask(this, "Change these %,d jobs?".formatted(dryRun.changed()))) {
+      return Exit.USAGE;
+    }
+    CommandResult result = execute(operator, WorkFilter.exactly(dryRun.preview().jobs()), info);
+    return Output.printResult(this, result.plus(CommandResult.of(0, dryRun.refused())), false);
   }
 
   private void report(CommandResult soFar) {

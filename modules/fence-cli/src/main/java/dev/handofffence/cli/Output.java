@@ -5,6 +5,7 @@ import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkView;
+import java.io.PrintWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class Output {
           .printOne(command.out(), true);
     } else {
       command.out().printf("%,d %s%n", result.changed(), isDryRun ? "would change" : "changed");
+      printCounts(command.out(), result);
       result
           .refused()
           .forEach(
@@ -40,6 +42,11 @@ final class Output {
       return Exit.PROBLEMS_FOUND;
     }
     return result.changed() == 0 ? Exit.NO_MATCH : Exit.OK;
+  }
+
+  /** Prints the jobs of a dry run by contract, state and code. */
+  static void printCounts(PrintWriter out, CommandResult result) {
+    result.preview().counts().forEach((label, count) -> out.printf("  %,d %s%n", count, label));
   }
 
   static Rows jobs(List<WorkView> jobs) {
@@ -87,8 +94,15 @@ final class Output {
   private static String next(SuspendReason reason, WorkView work) {
     return switch (reason) {
       case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION ->
-          "check the provider, then resolve with --applied or --not-applied: "
-              + command("resolve", work, " --applied");
+          work.ambiguous()
+              ? "check the provider, then resolve with --applied or --not-applied: "
+                  + command(
+                      "resolve",
+                      work,
+                      work.resultFormat().equals("none")
+                          ? " --applied"
+                          : " --applied --result RESULT")
+              : "the effect did not happen; cancel the job or run: " + command("retry", work, "");
       case CONTRACT_UNAVAILABLE ->
           "deploy a version that can decode the payload, then run: " + command("retry", work, "");
       case SCOPE_DISABLED -> "the scope is disabled: " + command("cancel", work, "");

@@ -44,8 +44,18 @@ final class ScopeCommands {
 
     @Mixin private AuditOptions audit;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     public Integer call() {
+      long affected = operator().dryRun().disableScope(scope, audit.toAuditInfo());
+      if (confirmation.isDryRun) {
+        Rows.of("suspended", "dryRun").add(affected, true).printOne(out(), asJson);
+        return Exit.OK;
+      } else if (!confirmation.ask(
+          this, "Permanently disable %s and suspend %,d jobs?".formatted(scope, affected))) {
+        return Exit.USAGE;
+      }
       long suspended = operator().disableScope(scope, audit.toAuditInfo());
       if (asJson) {
         Rows.of("suspended").add(suspended).printOne(out(), true);

@@ -8,6 +8,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Option;
       WorkCommands.ListJobs.class,
       WorkCommands.Show.class,
       WorkCommands.Retry.class,
+      WorkCommands.Reschedule.class,
       WorkCommands.Resolve.class,
       WorkCommands.Cancel.class
     })
@@ -87,6 +89,7 @@ final class WorkCommands {
               "attempt",
               "enqueued",
               "due",
+              "repeatUntil",
               "deadline",
               "cancelRequested",
               "waiting",
@@ -107,6 +110,7 @@ final class WorkCommands {
           work.attempt(),
           work.enqueuedAt(),
           work.dueAt(),
+          work.repeatUntil(),
           work.deadline(),
           work.cancelRequestedAt(),
           waiting.map(FlowCommands::reason),
@@ -126,14 +130,43 @@ final class WorkCommands {
   @Command(
       name = "retry",
       description = {
-        "Makes ready, suspended, failed or canceled jobs due immediately.",
+        "Runs ready, suspended, failed or canceled jobs again.",
+        "Without a key, canceled jobs require --state and rejected jobs require --code.",
         "The provider key does not change."
       })
   static final class Retry extends FilteredCommand {
 
+    @Option(
+        names = "--include-scheduled",
+        description = "Also starts ready jobs that are scheduled for later.")
+    private boolean includesScheduled;
+
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
-      return operator.retry(filter, audit);
+      return operator.retry(includesScheduled ? filter.includingScheduled() : filter, audit);
+    }
+  }
+
+  @Command(name = "reschedule", description = "Moves the next attempt of ready jobs.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Reschedule extends FilteredCommand {
+
+    @Option(
+        names = "--at",
+        required = true,
+        paramLabel = "TIME",
+        description = "The new time, such as 2027-01-31T08:00:00Z.")
+    private Instant runAt;
+
+    @Option(
+        names = "--include-scheduled",
+        description = "Also moves jobs that are scheduled for later.")
+    private boolean includesScheduled;
+
+    @Override
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.reschedule(
+          includesScheduled ? filter.includingScheduled() : filter, runAt, audit);
     }
   }
 

@@ -149,7 +149,7 @@ class FenceTest {
             });
 
     assertThat(SHELL.fence("work", "show", "order-4711").out())
-        .containsPattern("fence work resolve [-0-9a-f]{36} --applied --reason");
+        .containsPattern("fence work resolve [-0-9a-f]{36} --applied --result RESULT --reason");
 
     Shell.Result resolved =
         SHELL.fence(
@@ -190,13 +190,38 @@ class FenceTest {
     dryRun[retry.length] = "--dry-run";
 
     assertThat(json(SHELL.fence(dryRun)).get("changed").asInt()).isEqualTo(2);
-    assertThat(json(SHELL.fence(retry)).get("changed").asInt()).isEqualTo(2);
+    Shell.Result unconfirmed = SHELL.fence(retry);
+    assertThat(unconfirmed.exit()).isEqualTo(Exit.USAGE);
+    assertThat(unconfirmed.err()).contains("2 " + CHARGE.name() + " failed card_declined", "--yes");
+    String[] confirmed = dryRun.clone();
+    confirmed[retry.length] = "--yes";
+    assertThat(json(SHELL.fence(confirmed)).get("changed").asInt()).isEqualTo(2);
 
     assertThat(SHELL.fence("work", "list", "--state", "failed").exit()).isEqualTo(Exit.NO_MATCH);
     assertThat(SHELL.fence("work", "cancel", "order-1", "--reason", "tidy up").exit())
         .isEqualTo(Exit.OK);
     assertThat(SHELL.fence("work", "cancel", "order-2", "--reason", "tidy up").exit())
         .isEqualTo(Exit.OK);
+  }
+
+  @Test
+  void scope_isDisabledOnlyAfterConfirmation() {
+    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+        .scope("closing")
+        .enqueueAndCommit(CHARGE.request("order-30", "a note"));
+    String disable = "scopes disable closing --reason closed";
+
+    assertThat(SHELL.fence(disable.split(" ")).exit()).isEqualTo(Exit.USAGE);
+    assertThat(SHELL.fence((disable + " --dry-run --yes").split(" ")).exit()).isEqualTo(Exit.OK);
+    assertThat(
+            SHELL
+                .fence(
+                    "work reschedule order-30 --at 2999-01-01T00:00:00Z --reason moved".split(" "))
+                .out())
+        .startsWith("1 changed");
+
+    assertThat(SHELL.fence((disable + " --yes").split(" ")).out()).contains("1 suspended");
+    SHELL.fence("work", "cancel", "order-30", "--reason", "tidy up");
   }
 
   @Test

@@ -81,7 +81,8 @@ enum Action {
       return "No earlier call has had an effect.";
     }
     return switch (work.providerSafety()) {
-      case PROVIDER_KEYED -> "The provider deduplicates repeated calls.";
+      case PROVIDER_KEYED ->
+          "The provider deduplicates repeated calls within the idempotency window.";
       case IDEMPOTENT -> "An earlier call may have succeeded, but the effect is idempotent.";
       case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION -> "An earlier call may have arrived.";
     };

@@ -3,17 +3,15 @@ package dev.handofffence.console;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Previews and applies an action to all jobs that match a search. */
+/** Previews an action on the jobs that match a search, and applies it to exactly those jobs. */
 final class BulkActionPage {
-
-  private static final String STEP = "step";
-  private static final String DO = "do";
 
   private final PageContext context;
   private final Selection selection;
@@ -53,51 +51,81 @@ final class BulkActionPage {
     return "many " + selection.query();
   }
 
+  private String subject(Action action, String jobs) {
+    return "confirm " + selection.query() + " " + action.value() + " " + jobs;
+  }
+
   ConsoleResponse submit() {
     ConsoleRequest request = context.request();
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
-    if (!context.tokens().isValid(request, subject()) || selection.isEmpty() || action.isEmpty()) {
+    Optional<String> jobs = request.parameter("jobs");
+    if (selection.isEmpty()
+        || action.isEmpty()
+        || !context
+            .tokens()
+            .isValid(request, jobs.isPresent() ? subject(action.get(), jobs.get()) : subject())) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
-    boolean isConfirmed = request.parameter(STEP).orElse("").equals(DO);
     AuditInfo audit = context.audit();
-    WorkOperator operator = isConfirmed ? context.operator() : context.operator().dryRun();
-    CommandResult outcome = action.get().execute(operator, selection.filter(operator), null, audit);
-    return isConfirmed ? done(outcome) : preview(action.get(), outcome);
+    WorkOperator operator = context.operator();
+    if (jobs.isPresent()) {
+      WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
+      return done(action.get().execute(operator, previewed, null, audit));
+    }
+    return preview(
+        action.get(),
+        action.get().execute(operator.dryRun(), selection.filter(operator), null, audit));
   }
 
-  private ConsoleResponse preview(Action action, CommandResult outcome) {
-    Html confirm =
-        outcome.changed() == 0
-            ? Html.EMPTY
-            : Html.of(
-                """
+  private Html confirmation(Action action, String jobs) {
+    if (jobs.length() > PreviewedJobs.MAX_LENGTH) {
+      return Html.of(
+          "<p>Too many jobs to confirm here. Narrow the search or use the command line.</p>");
+    }
+    return jobs.isEmpty()
+        ? Html.EMPTY
+        : Html.of(
+            """
                 <form class="actions" method="post" action="{}">
                 {}{}
-                <input type="hidden" name="step" value="do">
+                <input type="hidden" name="jobs" value="{}">
                 <input type="hidden" name="action" value="{}">
                 <input type="hidden" name="reason" value="{}">
                 <button class="strong">{}</button>
                 </form>
                 """,
-                context.path("/work"),
-                selection.hidden(),
-                context.token(subject()),
-                action.value(),
-                context.request().parameter("reason").orElse(""),
-                action.bulkLabel());
+            context.path("/work"),
+            selection.hidden(),
+            context.token(subject(action, jobs)),
+            jobs,
+            action.value(),
+            context.request().parameter("reason").orElse(""),
+            action.bulkLabel());
+  }
+
+  private ConsoleResponse preview(Action action, CommandResult outcome) {
+    List<Html> counts =
+        outcome.preview().counts().entrySet().stream()
+            .map(
+                group ->
+                    Html.of(
+                        "<dt>{}</dt><dd>{}</dd>",
+                        Labels.count(group.getValue(), "job", "jobs"),
+                        group.getKey()))
+            .toList();
     return context.page(
         "/work",
         "Preview",
         Html.of(
             """
-            <section><h2>{}: {}</h2><dl>{}<dt>Reason</dt><dd>{}</dd></dl>{}</section>
+            <section><h2>{}: {}</h2><dl>{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}</section>
             {}{}""",
             action.bulkLabel(),
             Labels.count(outcome.changed(), "job would change", "jobs would change"),
             selection.described(),
             context.request().parameter("reason").orElse(""),
-            confirm,
+            counts,
+            confirmation(action, PreviewedJobs.encode(outcome.preview().jobs())),
             refused(outcome),
             back()));
   }

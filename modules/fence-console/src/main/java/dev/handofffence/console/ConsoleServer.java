@@ -30,7 +30,7 @@ public final class ConsoleServer implements AutoCloseable {
   private static final Duration IO_TIMEOUT = Duration.ofSeconds(10);
   private static final Pattern LOCALHOST_OR_ADDRESS =
       Pattern.compile("localhost|\\d+(\\.\\d+){3}|\\[[0-9a-f:.]+]");
-  private static final int MAX_FORM_BYTES = 100_000;
+  private static final int MAX_FORM_BYTES = 4 * PreviewedJobs.MAX_LENGTH;
 
   private final HttpServer server;
   private final RequestThreads threads;

@@ -150,6 +150,7 @@ final class Labels {
       case "failed" -> "Failed";
       case "canceled" -> "Canceled";
       case "retry" -> "Retried by an operator";
+      case "reschedule" -> "Rescheduled";
       case "release" -> "Released by an operator";
       case "cancel" -> "Cancellation requested";
       case "resolve" -> "Resolved by an operator";

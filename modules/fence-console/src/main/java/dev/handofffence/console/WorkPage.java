@@ -230,7 +230,7 @@ final class WorkPage {
   }
 
   private static String refusal(Action action, Map<Problem, Long> refused) {
-    if (action == Action.APPLIED && refused.containsKey(Problem.EVIDENCE_REQUIRED)) {
+    if (action == Action.APPLIED && refused.containsKey(Problem.RESULT_INVALID)) {
       return "Not applied: enter the provider result in the contract's result format.";
     }
     if (refused.containsKey(Problem.REVISION_CONFLICT)

@@ -192,9 +192,18 @@ class FenceConsoleTest {
         .isEqualTo(303);
 
     Map<String, String> confirmed = ConsoleFixture.form(preview);
+    FIXTURE.failed("order-many-late");
     assertThat(FIXTURE.post("anna", "/work", confirmed).body()).contains("changed");
 
-    assertThat(FIXTURE.get("anna", search).body()).contains("No jobs match");
+    assertThat(FIXTURE.get("anna", search).body())
+        .contains("order-many-late")
+        .doesNotContain("order-many-1", "order-many-2");
+    for (Map<String, String> change :
+        List.of(Map.of("action", "cancel"), Map.of("jobs", UUID.randomUUID() + "*1*default"))) {
+      Map<String, String> forged = new java.util.HashMap<>(confirmed);
+      forged.putAll(change);
+      assertThat(FIXTURE.post("anna", "/work", forged).statusCode()).isEqualTo(403);
+    }
     Map<String, String> wider = new java.util.HashMap<>(confirmed);
     wider.remove("code");
     assertThat(FIXTURE.post("anna", "/work", wider).statusCode()).isEqualTo(403);

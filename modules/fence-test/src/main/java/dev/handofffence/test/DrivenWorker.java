@@ -106,6 +106,7 @@ final class DrivenWorker implements TestWorker {
   }
 
   private void pass() {
+    store.disableJitter();
     Worker.Builder worker = worker(running++);
     try {
       worker.runOnce(MAX_JOBS, RUN_TIMEOUT).stoppedBy().ifPresent(stopped);

@@ -25,6 +25,11 @@ final class StoreTime {
     return owner;
   }
 
+  /** Makes retry delays exact, so that tests are repeatable. */
+  void disableJitter() {
+    StoreTimeSql.disableJitter(owner);
+  }
+
   /** Shifts all timestamps into the past. */
   void pass(Duration time) {
     owner.transaction(tx -> StoreTimeSql.pass(tx.dsl(), time));

@@ -67,6 +67,10 @@ final class StoreTimeSql {
         .map(row -> new StoreTime.JobKey(row.get(0, String.class), row.get(1, String.class)));
   }
 
+  static void disableJitter(DSLContext owner) {
+    owner.execute("update durable.contract set retry_jitter = 0 where retry_jitter <> 0");
+  }
+
   static void pass(DSLContext tx, Duration time) {
     showAllScopes(tx);
     long micros = TimeUnit.MICROSECONDS.convert(time);

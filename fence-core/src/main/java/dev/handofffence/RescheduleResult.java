@@ -1,0 +1,15 @@
+package dev.handofffence;
+
+/** The outcome of {@link WorkQueue#reschedule}. Only {@link #RESCHEDULED} changes the job. */
+public enum RescheduleResult {
+  /** No attempt starts before the new time. */
+  RESCHEDULED,
+  /** An attempt has started, or the job is waiting for an outcome or an operator. */
+  NOT_READY,
+  /** The job has succeeded, failed or been canceled. */
+  FINISHED,
+  /** The new time is not before the job's deadline, or is outside its idempotency window. */
+  TOO_LATE,
+  /** The scope has no job with this contract and key. */
+  NOT_FOUND
+}

@@ -1,0 +1,27 @@
+package dev.handofffence.operator;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The jobs that a {@linkplain WorkOperator#dryRun() dry run} would change (protocol section 7).
+ *
+ * @param jobs the jobs and their revisions; pass them to {@link WorkFilter#exactly} to confirm
+ * @param counts the number of jobs by a label of contract, state and code, such as {@code
+ *     charge-card failed provider_503}
+ */
+public record Preview(List<WorkRevision> jobs, Map<String, Long> counts) {
+
+  /**
+   * Creates a preview with immutable copies of its arguments.
+   *
+   * @param jobs the jobs and their revisions
+   * @param counts the number of jobs by label; the copy is sorted by label
+   */
+  public Preview {
+    jobs = List.copyOf(jobs);
+    counts = Collections.unmodifiableMap(new TreeMap<>(counts));
+  }
+}

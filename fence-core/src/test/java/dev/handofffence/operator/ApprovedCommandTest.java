@@ -1,0 +1,158 @@
+package dev.handofffence.operator;
+
+import static java.time.Duration.ofDays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Billing;
+import dev.handofffence.fixture.Store;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Operator commands change only what the operator approved (protocol section 7). */
+class ApprovedCommandTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("incident");
+
+  @AutoClose private static final Store store = new Store();
+
+  private final Billing billing = new Billing(store);
+  private final WorkContract<String, String> contract =
+      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.MUCH_LATER);
+
+  @Test
+  void bulkRetry_skipsScheduledJobs() {
+    enqueue("outage");
+    billing.exitWith(contract, WorkExit.retryBeforeEffect("http_503"));
+    billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
+
+    CommandResult result = store.operator().retry(billing.all().withState(WorkState.READY), AUDIT);
+    billing.charge(contract);
+
+    assertThat(billing.charges()).isOne();
+    assertThat(result).hasToString("1 changed, 1 refused with DUR131");
+  }
+
+  @Test
+  void bulkRetry_skipsCanceledJobs() {
+    enqueue("order");
+    store.operator().cancel(billing.all(), AUDIT);
+
+    store.operator().retry(billing.all(), AUDIT);
+    billing.charge(contract);
+
+    assertThat(billing.charges()).isZero();
+  }
+
+  @Test
+  void receipt_cannotResolveSeveralJobs() {
+    timeOut("first");
+    timeOut("second");
+
+    assertThatThrownBy(
+            () -> store.operator().resolve(billing.all(), Evidence.applied("ch_11"), AUDIT))
+        .hasMessageContaining("DUR132");
+
+    assertThat(store.operator().list(billing.all().withState(WorkState.SUSPENDED), 9)).hasSize(2);
+  }
+
+  @Test
+  void keyOfSeveralScopes_isRejected() {
+    new Billing(store).queue().enqueueAndCommit(contract.request("shared", "x"));
+    timeOut("shared");
+    WorkFilter key = WorkFilter.byKey("shared");
+
+    assertThatThrownBy(() -> store.operator().resolve(key, Evidence.notApplied(), AUDIT))
+        .hasMessageContaining("DUR132");
+    assertThatThrownBy(() -> store.operator().cancel(key, AUDIT)).hasMessageContaining("DUR132");
+
+    assertThat(
+            store.operator().resolve(key.withScope(billing.scope), Evidence.applied("ch_1"), AUDIT))
+        .hasToString("1 changed");
+  }
+
+  @Test
+  void dryRunOfDisableScope_countsAndChangesNothing() {
+    enqueue("order");
+
+    assertThat(store.operator().dryRun().disableScope(billing.scope, AUDIT)).isOne();
+
+    billing.charge(contract);
+    assertThat(billing.charges()).isOne();
+  }
+
+  @Test
+  void bulkRetry_includesScheduledAndCanceledJobsOnRequest() {
+    enqueue("canceled");
+    store.operator().cancel(billing.all(), AUDIT);
+    billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
+
+    store.operator().retry(billing.all().includingScheduled(), AUDIT);
+    store.operator().retry(billing.all().withState(WorkState.CANCELED), AUDIT);
+    billing.charge(contract);
+
+    assertThat(billing.charges()).isEqualTo(2);
+  }
+
+  @Test
+  void confirmation_coversOnlyThePreviewedJobsAndRevisions() {
+    WorkOperator operator = store.operator();
+    timeOut("unchanged");
+    timeOut("changed");
+    Preview preview =
+        operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
+    assertThat(preview.counts()).isEqualTo(Map.of(contract.name() + " suspended timeout", 2L));
+    operator.resolve(billing.all().withKey("changed"), Evidence.notApplied(), AUDIT);
+    operator.retry(billing.all().withKey("changed"), AUDIT);
+    enqueue("new");
+    billing.chargeAndLoseResponse(contract);
+
+    CommandResult result =
+        operator.resolve(WorkFilter.exactly(preview.jobs()), Evidence.notApplied(), AUDIT);
+    operator.retry(billing.all(), AUDIT);
+    billing.pass(ofDays(2));
+    billing.charge(contract);
+
+    assertThat(result).hasToString("1 changed, 1 refused with DUR112");
+    assertThat(billing.charges()).isEqualTo(3);
+  }
+
+  @Test
+  void exactFilter_neverWidens() {
+    enqueue("order");
+    WorkFilter none = WorkFilter.exactly(List.of());
+
+    assertThat(store.operator().cancel(none, AUDIT)).hasToString("0 changed");
+    assertThatThrownBy(() -> none.withScope(billing.scope)).hasMessageContaining("DUR100");
+    assertThatThrownBy(() -> store.operator().list(none, 1)).hasMessageContaining("DUR100");
+  }
+
+  @Test
+  void repeatedCommand_doesNotGiveItsReceiptToAnotherJob() {
+    AuditInfo audit = AUDIT.commandId("INC-1");
+    timeOut("first");
+    store.operator().resolve(billing.all(), Evidence.applied("ch_1"), audit);
+    timeOut("second");
+
+    assertThat(store.operator().resolve(billing.all(), Evidence.applied("ch_1"), audit))
+        .hasToString("1 changed");
+
+    assertThat(billing.job("second").state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  private void timeOut(String key) {
+    enqueue(key);
+    billing.exitWith(contract, WorkExit.ambiguous("timeout"));
+  }
+
+  private void enqueue(String key) {
+    billing.queue().enqueueAndCommit(contract.request(key, "x"));
+  }
+}
