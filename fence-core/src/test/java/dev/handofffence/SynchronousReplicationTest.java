@@ -96,8 +96,8 @@ class SynchronousReplicationTest {
                         work -> WorkExit.succeeded(send(work.providerKey())))));
 
     assertThat(sent).isEmpty();
-    assertThat(SQL.fetchValue("SELECT state FROM durable.work_status WHERE scope = ?", scope))
-        .isEqualTo("LEASED");
+    assertThat(SQL.fetchValue("SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key(?)", scope))
+        .isEqualTo("leased");
   }
 
   @ParameterizedTest
@@ -131,8 +131,8 @@ class SynchronousReplicationTest {
               standby.run(
                   "psql",
                   "-Atc",
-                  "SELECT state FROM durable.work_status WHERE scope = '" + scope + "'"))
-          .isEqualTo("SUCCEEDED");
+                  "SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key('" + scope + "')"))
+          .isEqualTo("succeeded");
     } finally {
       requireStandby("");
     }

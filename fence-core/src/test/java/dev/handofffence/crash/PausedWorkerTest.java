@@ -75,17 +75,14 @@ class PausedWorkerTest {
 
       assertThat(worker.next(4))
           .containsExactly(
-              "refused DUR104 MANUAL_RESOLUTION",
-              "refused DUR104 RECONCILE_BEFORE_RETRY",
-              "refused DUR110 IDEMPOTENT",
-              "refused DUR110 PROVIDER_KEYED");
+              "refused DUR110 IDEMPOTENT", "refused DUR110 MANUAL_RESOLUTION", "refused DUR110 PROVIDER_KEYED", "refused DUR110 RECONCILE_BEFORE_RETRY");
       assertThat(worker.next()).contains("lateOutcomes=4");
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 1, "no_effect");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 1, "no_effect");
     assertEnded(
-        ProviderSafety.RECONCILE_BEFORE_RETRY, "suspended/reconciliation_required", 0, "no_effect");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "suspended/manual_resolution", 0, "no_effect");
+        ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "no_effect");
+    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "no_effect");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
@@ -22,7 +23,10 @@ class ClaimReleaseTest {
   private static final int SLOTS = 2;
 
   private final Store store = new Store();
-  private final WorkContract<String, String> contract = WorkerFixture.keyed();
+
+  /** Needs no handoff, so the attempts are fast enough to trigger prefetching. */
+  private final WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+
   private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final AtomicInteger begun = new AtomicInteger();
   private Worker.Builder builder;
