@@ -96,7 +96,10 @@ class SynchronousReplicationTest {
                         work -> WorkExit.succeeded(send(work.providerKey())))));
 
     assertThat(sent).isEmpty();
-    assertThat(SQL.fetchValue("SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key(?)", scope))
+    assertThat(
+            SQL.fetchValue(
+                "SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key(?)",
+                scope))
         .isEqualTo("leased");
   }
 
@@ -131,7 +134,9 @@ class SynchronousReplicationTest {
               standby.run(
                   "psql",
                   "-Atc",
-                  "SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key('" + scope + "')"))
+                  "SELECT state FROM durable.work_state WHERE scope_key = durable.scope_key('"
+                      + scope
+                      + "')"))
           .isEqualTo("succeeded");
     } finally {
       requireStandby("");

@@ -75,13 +75,15 @@ class PausedWorkerTest {
 
       assertThat(worker.next(4))
           .containsExactly(
-              "refused DUR110 IDEMPOTENT", "refused DUR110 MANUAL_RESOLUTION", "refused DUR110 PROVIDER_KEYED", "refused DUR110 RECONCILE_BEFORE_RETRY");
+              "refused DUR110 IDEMPOTENT",
+              "refused DUR110 MANUAL_RESOLUTION",
+              "refused DUR110 PROVIDER_KEYED",
+              "refused DUR110 RECONCILE_BEFORE_RETRY");
       assertThat(worker.next()).contains("lateOutcomes=4");
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 1, "no_effect");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 1, "no_effect");
-    assertEnded(
-        ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "no_effect");
+    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "no_effect");
     assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "no_effect");
   }
 

@@ -262,7 +262,7 @@ final class Attempt {
   }
 
   /** Whether another attempt with the same provider key is safe. */
-  static boolean mayBeRepeated(ContractRow terms) {
+  private static boolean mayBeRepeated(ContractRow terms) {
     return terms.providerSafety() == ProviderSafety.IDEMPOTENT
         || terms.providerSafety() == ProviderSafety.PROVIDER_KEYED;
   }

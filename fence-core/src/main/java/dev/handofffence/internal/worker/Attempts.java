@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Assigns attempts to executor slots. Attempts that are safe to repeat can be prefetched and wait
- * briefly for a slot. Thread-safe.
+ * Assigns attempts to executor slots. Attempts can be prefetched and wait briefly for a slot.
+ * Thread-safe.
  */
 final class Attempts {
 

@@ -248,7 +248,6 @@ final class Claimer {
    */
   private boolean canPrefetch(long contractKey) {
     return engine.isBackground()
-        && Attempt.mayBeRepeated(terms(contractKey))
         && !waits.hasProvider(contractKey)
         && !contracts.providers().containsKey(terms(contractKey).name());
   }
