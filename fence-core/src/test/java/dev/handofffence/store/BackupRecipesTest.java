@@ -7,6 +7,8 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application.Executor;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
@@ -112,8 +114,12 @@ class BackupRecipesTest {
   private void startOnTheCopy() {
     assertThat(WorkStore.of(NEW.dataSource(database, "new_owner")).roles(ROLES).deploy().check())
         .isEmpty();
+    List<String> before = List.copyOf(ledger);
     runJobs(NEW);
+    assertThat(ledger).as("jobs that could have run wait for the operator").isEqualTo(before);
 
+    WorkOperator.of(NEW.dataSource(database, "ops"))
+        .confirmNoDataLoss(1, AuditInfo.reason("the source was stopped"));
     List.of("paid", "canceled", "waiting").forEach(scope -> enqueue(NEW, scope));
     runJobs(NEW);
   }
