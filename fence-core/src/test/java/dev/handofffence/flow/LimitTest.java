@@ -20,9 +20,14 @@ import dev.handofffence.operator.FlowWait.Reason;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -93,6 +98,52 @@ class LimitTest {
     WorkRows.of(flow.store.database, contract).inScopes("'s' || n % 11").write(44);
 
     assertThat(flow.run(contract, OK, 11)).hasSize(11).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void threeWorkers_giveEqualScopesEqualShares() {
+    var contract = contract().provider(Provider.named("shared").limit(Limit.concurrency(2)));
+    flow.enqueue(contract, 80, "a", "b", "c");
+    List<String> calls = new CopyOnWriteArrayList<>();
+    Worker.Builder builder =
+        flow.worker(
+            contract,
+            work -> {
+              calls.add(work.scope());
+              return OK;
+            });
+    List<Worker> workers = Stream.generate(builder::start).limit(3).toList();
+    try {
+      until(() -> calls.size() >= 150);
+    } finally {
+      workers.forEach(Worker::close);
+    }
+
+    for (String scope : List.of("a", "b", "c")) {
+      assertThat(Collections.frequency(calls.subList(0, 150), scope)).isBetween(45, 55);
+    }
+  }
+
+  /** Each claim scans the pause table once. */
+  @Test
+  void saturatedWorker_doesNotSpin() {
+    var contract = contract().provider(Provider.named("rare").limit(Limit.rate(1, DAY)));
+    try (FlowFixture own = new FlowFixture()) {
+      WorkRows.of(own.store.database, contract).inScopes("'s' || n").write(100);
+      LongSupplier claims =
+          () ->
+              Long.parseLong(
+                  own.store.database.queryValue(
+                      "SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'pause'"));
+      long startedAt = System.nanoTime();
+      try (Worker worker = own.worker(contract, work -> OK).start()) {
+        until(() -> claims.getAsLong() >= 5);
+        assertThat(worker.drain(TIMEOUT)).isTrue();
+      }
+
+      assertThat(claims.getAsLong())
+          .isLessThan(6 + Duration.ofNanos(System.nanoTime() - startedAt).toSeconds());
+    }
   }
 
   @Test
