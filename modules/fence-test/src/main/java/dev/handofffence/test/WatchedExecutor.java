@@ -2,6 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
+import dev.handofffence.Provider;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
@@ -29,9 +30,14 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
         : new WatchedExecutor<>(application, runs);
   }
 
+  /** Removes provider limits, which would delay the competing attempts of a scenario. */
   @Override
   public WorkContract<P, R> contract() {
-    return application.contract();
+    WorkContract<P, R> declared = application.contract();
+    return declared
+        .provider()
+        .map(each -> declared.provider(Provider.named(each.name())))
+        .orElse(declared);
   }
 
   @Override

@@ -89,8 +89,7 @@ final class TestWorkerTest {
     assertThat(queue.find(CONTRACT, "mail-1").orElseThrow().attempt()).isEqualTo(13);
   }
 
-  @Test
-  void advance_runsABacklogAtTheRateLimit() {
+  private WorkContract<String, String> registerLimited() {
     WorkContract<String, String> limited =
         CONTRACT.provider(Provider.named("smtp").limit(Limit.rate(4, Duration.ofDays(1))));
     worker.register(
@@ -105,6 +104,17 @@ final class TestWorkerTest {
             return new SendMail(provider).execute(work);
           }
         });
+    return limited;
+  }
+
+  @Test
+  void failureModes_canBeVerifiedDespiteALimit() {
+    worker.verifyFailureModes(registerLimited().request("mail-1", "hello"), provider);
+  }
+
+  @Test
+  void advance_runsABacklogAtTheRateLimit() {
+    WorkContract<String, String> limited = registerLimited();
     for (int i = 0; i < 6; i++) {
       queue.enqueueAndCommit(limited.request("mail-" + i, "hello"));
     }
