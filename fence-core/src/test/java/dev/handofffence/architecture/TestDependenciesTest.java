@@ -42,5 +42,5 @@ class TestDependenciesTest {
                   .and(
                       not(
                           nameMatching(
-                              ".*[.](Claim|Fingerprint|Invocations|LeaseOwners|ScopeKey|StoreIdentity)"))));
+                              ".*[.](Claim|Fingerprint|LeaseOwners|ScopeKey|StoreIdentity|Transactions)"))));
 }
