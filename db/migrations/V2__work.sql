@@ -284,16 +284,58 @@ CREATE TABLE durable.completion_event
     revision     integer     NOT NULL,
     attempts     integer     NOT NULL DEFAULT 0,
     work_id      uuid        NOT NULL,
-    code         text,
     CONSTRAINT completion_event_pk PRIMARY KEY (scope_key, work_id, revision)
-);
+) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);
 
 COMMENT ON TABLE durable.completion_event IS 'Finished jobs whose completion callback is pending.';
 COMMENT ON COLUMN durable.completion_event.revision IS
     'The revision at which the job finished. A retried job can finish more than once.';
-COMMENT ON COLUMN durable.completion_event.code IS 'The error code of the last failed callback.';
+COMMENT ON COLUMN durable.completion_event.attempts IS 'The number of claims. Each claim also postpones due_at.';
 
-CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, due_at);
+-- The predicate is always true. It keeps lookups by key from using this index when the table has no statistics.
+CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, scope_key, due_at) WHERE attempts >= 0;
+
+-- Deletes an event and the job's earlier events, unless the job is locked or has changed since the worker read it. The lock
+-- prevents concurrent and out-of-order callbacks. As a function, it keeps its planner settings out of the callback.
+CREATE FUNCTION durable.delete_completion_event(event_scope bigint, event_work uuid, event_revision integer, work_version text)
+    RETURNS boolean
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET enable_bitmapscan = off
+    SET plan_cache_mode = force_generic_plan
+AS
+$$
+BEGIN
+    PERFORM FROM durable.work w
+    WHERE w.scope_key = event_scope AND w.work_id = event_work AND concat(w.final_state, w.revision) = work_version
+        FOR NO KEY UPDATE SKIP LOCKED;
+    IF FOUND THEN
+        DELETE FROM durable.completion_event e
+        WHERE e.scope_key = event_scope AND e.work_id = event_work AND e.revision <= event_revision;
+    END IF;
+    RETURN FOUND;
+END
+$$;
+
+CREATE TABLE durable.attempt_error
+(
+    recorded_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    scope_key       bigint      NOT NULL,
+    number          integer     NOT NULL,
+    slot            integer     NOT NULL,
+    work_id         uuid        NOT NULL,
+    source          text        NOT NULL,
+    exception_class text        NOT NULL,
+    message         text        NOT NULL,
+    stack_trace     text        NOT NULL,
+    CONSTRAINT attempt_error_pk PRIMARY KEY (scope_key, work_id, source, slot)
+);
+
+COMMENT ON TABLE durable.attempt_error IS 'Exceptions thrown by application code. Messages and stack traces are application data.';
+COMMENT ON COLUMN durable.attempt_error.source IS 'One of attempt, callback and reconciler.';
+COMMENT ON COLUMN durable.attempt_error.number IS 'The lease generation of an attempt, or the number of a callback or reconciler call.';
+COMMENT ON COLUMN durable.attempt_error.slot IS 'The number, capped so that endless failures overwrite the latest row.';
 
 -- Every way of finishing a job deletes its dispatch row, so this trigger covers them all.
 CREATE FUNCTION durable.insert_completion_event() RETURNS trigger
@@ -375,7 +417,7 @@ $$
         scope_owned text;
     BEGIN
         FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'handoff', 'work_event', 'operator_command',
-            'completion_event']
+            'attempt_error', 'completion_event']
             LOOP
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '

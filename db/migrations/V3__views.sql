@@ -66,6 +66,10 @@ UNION ALL
 SELECT e.scope_key, e.work_id, e.recorded_at, e.lease_generation, 3, e.event, e.code, e.actor, e.reason
 FROM durable.work_event e
 UNION ALL
+SELECT x.scope_key, x.work_id, x.recorded_at, 0, 5, x.source || '_failed', x.exception_class, NULL, NULL
+FROM durable.attempt_error x
+WHERE x.source <> 'attempt'
+UNION ALL
 SELECT w.scope_key, w.work_id, w.finished_at, 2147483647, 4, w.final_state::text, w.code, NULL, NULL
 FROM durable.work w
 WHERE w.final_state IS NOT NULL
@@ -73,6 +77,27 @@ WHERE w.final_state IS NOT NULL
 
 COMMENT ON VIEW durable.work_history IS
     'The history of each job, derived from work, permit and work_event. Order by recorded_at, lease_generation, step.';
+
+-- A call is counted before it runs, so the error of the previous call still applies while the next one is running.
+CREATE VIEW durable.failing_call WITH (security_invoker = true) AS
+SELECT c.scope_key, c.work_id, c.contract_key, c.source, c.calls, c.due_at, x.exception_class
+FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.attempts AS calls, e.due_at
+      FROM durable.completion_event e
+      UNION ALL
+      SELECT d.scope_key, d.work_id, d.contract_key, 'reconciler', d.reconcile_count::integer, d.reconcile_at
+      FROM durable.dispatch d
+      WHERE d.state = 'suspended' AND d.reconcile_at IS NOT NULL) c
+         LEFT JOIN LATERAL (SELECT a.exception_class
+                            FROM durable.attempt_error a
+                            WHERE a.scope_key = c.scope_key AND a.work_id = c.work_id AND a.source = c.source
+                              AND a.number BETWEEN c.calls - 1 AND c.calls
+                            ORDER BY a.slot DESC
+                            LIMIT 1) x ON true
+WHERE x.exception_class IS NOT NULL
+   OR (c.source = 'callback' AND (c.calls > 2 OR c.due_at < pg_catalog.now() - interval '5 minutes'));
+
+COMMENT ON VIEW durable.failing_call IS
+    'Completion callbacks and reconcilers that failed recently, and callbacks that keep being claimed or are overdue.';
 
 -- Public SQL API: applications join their tables to this view, so its column names and state values are stable.
 -- It filters by scope itself, because the owner bypasses row-level security.

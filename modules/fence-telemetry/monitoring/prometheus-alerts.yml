@@ -99,6 +99,22 @@ groups:
         annotations:
           summary: "A database failover or restore may have lost commits"
           description: "Run fence failover list and follow docs/high-availability.md."
+      - alert: FenceCallbacksFailing
+        expr: max by (contract) (fence_calls_failing{source="callback"}) > 0
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Completion callbacks of {{ $labels.contract }} are failing"
+          description: "Find the cause with fence calls list and fence work errors. After fixing it, run fence calls retry."
+      - alert: FenceReconcilersFailing
+        expr: max by (contract) (fence_calls_failing{source="reconciler"}) > 0
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Reconcilers of {{ $labels.contract }} are failing"
+          description: "Find the cause with fence calls list and fence work errors. After fixing it, run fence calls retry."
       - alert: FenceHighQueueWait
         expr: |
           histogram_quantile(0.99, sum by (contract, le) (rate(fence_attempt_wait_seconds_bucket[5m]))) > 60

@@ -292,8 +292,7 @@ public enum Problem {
       "DUR407",
       "Application callbacks are not returning.",
       "An executor or reconciler still occupies a slot after its lease expired, or a "
-          + "completion callback has been running for over a minute. Completion events stop being "
-          + "processed when three callbacks are stuck, or fewer with a small connection pool.",
+          + "completion callback has not returned after it timed out.",
       "Set a timeout on every blocking call, and keep the provider timeout below the lease "
           + "duration. Restart the process to free the slots."),
   /** DUR410: A failover or restore may have lost commits. */

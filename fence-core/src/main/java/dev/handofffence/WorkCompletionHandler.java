@@ -10,6 +10,10 @@ import org.jooq.DSLContext;
  * and deletes the event in one transaction, so the callback's writes commit exactly once. To chain
  * jobs, enqueue the next job in that transaction.
  *
+ * <p>Callbacks of different jobs run concurrently. One that throws, leaves its transaction aborted
+ * or exceeds the worker's stall threshold is retried after 1 second, doubling up to 15 minutes,
+ * until it succeeds.
+ *
  * @param <P> the payload type
  * @param <R> the result type
  */

@@ -67,6 +67,14 @@ public interface WorkListener {
    */
   default void onOutcomeRecorded(Event event) {}
 
+  /**
+   * Called after a completion callback or a reconciler fails or times out. The event's code is
+   * {@code callback} or {@code reconciler}, and its attempt is the number of the call.
+   *
+   * @param event the event details
+   */
+  default void onCallFailed(Event event) {}
+
   /** The details of an event. Future versions may add methods. */
   interface Event {
 
@@ -87,6 +95,14 @@ public interface WorkListener {
 
     /** {@return the exit or handoff code, if any} */
     Optional<String> code();
+
+    /**
+     * {@return the exception of the attempt or call, if any} It is a copy if the {@link
+     * ErrorRedactor} changed a message.
+     */
+    default Optional<Throwable> error() {
+      return Optional.empty();
+    }
 
     /** {@return the duration of the phase that this event completes} */
     Duration duration();

@@ -270,6 +270,15 @@ public interface WorkQueue {
     Builder listener(WorkListener listener);
 
     /**
+     * Sets the hook that redacts application exceptions. By default, their messages are logged and
+     * stored unchanged.
+     *
+     * @param redactor returns the message to show for each exception
+     * @return this builder
+     */
+    Builder errorRedactor(ErrorRedactor redactor);
+
+    /**
      * Sets the maximum encoded size of a payload or result. A larger payload is rejected with
      * DUR100, and a larger result makes the outcome ambiguous. Default: 1 MiB.
      *

@@ -82,6 +82,42 @@ public interface WorkOperator {
   Optional<WorkContent> content(WorkView work);
 
   /**
+   * Loads the exceptions of a job's attempts, completion callbacks and reconcilers. Show them only
+   * to users who may read its {@link #content}.
+   *
+   * @param work a job from {@link #list}
+   * @return for each source, the errors of the first 24 calls and the latest error, oldest first;
+   *     empty if the job has been purged
+   */
+  List<WorkError> errors(WorkView work);
+
+  /**
+   * {@return the number of failing completion callbacks and reconcilers per contract, largest
+   * first}
+   */
+  List<FailingCall.Count> failingCallCounts();
+
+  /**
+   * Lists failing completion callbacks and reconcilers.
+   *
+   * @param filter the jobs to consider
+   * @param limit the maximum number of results, 1 to 1,000
+   * @return the calls, most recently enqueued job first
+   * @throws FenceException DUR100 if the limit is out of range
+   */
+  List<FailingCall> failingCalls(WorkFilter filter, int limit);
+
+  /**
+   * Makes failing completion callbacks and reconcilers due immediately, without changing the state
+   * of their jobs. A callback that is running is refused with DUR118.
+   *
+   * @param filter the jobs to consider; those without a failing call are ignored
+   * @param audit the reason, actor and command ID
+   * @return the number of changed and refused jobs
+   */
+  CommandResult retryCalls(WorkFilter filter, AuditInfo audit);
+
+  /**
    * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
    * ready job becomes due immediately; any other job keeps a future {@linkplain
    * WorkView#notBefore() start time}. The provider key does not change.

@@ -137,8 +137,8 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Sets how long the worker can make no progress before it is {@link
-     * WorkerHealth.State#STALLED}. A completion callback that runs this long is interrupted.
-     * Default: 60 seconds.
+     * WorkerHealth.State#STALLED}. A completion callback that runs this long is rolled back,
+     * interrupted and retried. Default: 60 seconds.
      *
      * @param threshold 100 ms to 1 day
      * @return this builder

@@ -42,7 +42,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Application, operator and driver data never appears in exception messages, toString() or logs.
- * All secret test values contain "hush".
+ * Application exceptions pass through a redactor that omits their messages. All secret test values
+ * contain "hush".
  */
 @Timeout(300)
 class SecretsTest {
@@ -254,7 +255,11 @@ class SecretsTest {
 
   private Worker.Builder builder(DataSource runtime) {
     return Worker.builder(
-            WorkQueue.builder(runtime).storeId(database.storeId()).epoch(database.epoch()).build())
+            WorkQueue.builder(runtime)
+                .errorRedactor(error -> null)
+                .storeId(database.storeId())
+                .epoch(database.epoch())
+                .build())
         .dispatcher(database.dispatcher());
   }
 

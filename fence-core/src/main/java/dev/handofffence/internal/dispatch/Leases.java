@@ -13,6 +13,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreCheck;
@@ -182,13 +183,16 @@ public final class Leases {
   }
 
   /**
-   * Records a batch of outcomes in one durable commit.
+   * Records a batch of outcomes and their errors in one durable commit.
    *
    * @return one state per outcome, in order; null if the row was locked or the outcome is late, in
    *     which case the caller must use {@link #finishOne}
    */
   public List<@Nullable NextState> finish(
-      Connection runtime, List<AttemptOutcome> outcomes, List<ProviderResponse> responses)
+      Connection runtime,
+      List<AttemptOutcome> outcomes,
+      List<ProviderResponse> responses,
+      List<ErrorSql.Entry> errors)
       throws SQLException {
     List<Integer> successes = new ArrayList<>(outcomes.size());
     List<Integer> others = new ArrayList<>();
@@ -206,7 +210,8 @@ public final class Leases {
     if (!responses.isEmpty()) {
       trip.add(ProviderSql.RECORD_RESPONSES, ProviderSql.RESPONSES.bind(binds, responses));
     }
-    Results results = trip.add(script, binds).executePrepared(runtime);
+    Results results =
+        ErrorSql.append(trip.add(script, binds), store, errors).executePrepared(runtime);
 
     @Nullable NextState[] states = new NextState[outcomes.size()];
     if (!successes.isEmpty()) {

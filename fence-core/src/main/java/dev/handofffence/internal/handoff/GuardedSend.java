@@ -13,7 +13,6 @@ import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkExit;
 import dev.handofffence.internal.jdbc.OwnTransactions;
-import dev.handofffence.internal.log.Failures;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,11 +22,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@code handOff(...).thenSend(...)}: runs the fence in a new transaction, commits,
@@ -35,8 +33,6 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  */
 public final class GuardedSend<T, R> implements Handoff<T, R> {
-
-  private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.handoff");
 
   /** These types can be thrown both before and after an effect. */
   private static final Set<Class<?>> TOO_BROAD =
@@ -52,6 +48,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
    * The attempt that performs the send.
    *
    * @param timeout canceled when the attempt times out, which interrupts the send
+   * @param errors receives an exception that is converted to an exit
    */
   public record Attempt(
       UUID workId,
@@ -60,6 +57,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       TransactionRunner transactions,
       CancellationToken cancellation,
       CancellationToken timeout,
+      Consumer<Throwable> errors,
       DecisionListener listener) {}
 
   /** Receives the result code and duration of each handoff. */
@@ -186,10 +184,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     } catch (CancellationException e) {
       return Decision.again("canceled");
     } catch (Throwable e) { // includes Error: nothing has been sent yet
-      LOG.warn(
-          "Job {}: the handoff failed and nothing was sent: {}",
-          attempt.workId,
-          Failures.describe(e));
+      attempt.errors.accept(e);
       return Decision.again(
           e instanceof HandoffNotCommittedException unproven
               ? unproven.problem().code()
@@ -234,7 +229,8 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       }
       return WorkExit.succeeded(send.send(attempt.providerKey, value));
     } catch (Exception e) {
-      return interrupted.get() ? ambiguous("timeout", e) : exitOf(e);
+      attempt.errors.accept(e);
+      return interrupted.get() ? WorkExit.ambiguous("timeout") : exitOf(e);
     } finally {
       interruption.close();
       if (interrupted.get()) {
@@ -258,14 +254,6 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
             mapping.getValue().apply(thrown), "the ifThrown function returned null");
       }
     }
-    return ambiguous(thrown.getClass().getSimpleName(), thrown);
-  }
-
-  private WorkExit<R> ambiguous(String code, Exception thrown) {
-    LOG.warn(
-        "Job {}: the outcome of the send is ambiguous: {}",
-        attempt.workId,
-        Failures.describe(thrown));
-    return WorkExit.ambiguous(code);
+    return WorkExit.ambiguous(thrown.getClass().getSimpleName());
   }
 }

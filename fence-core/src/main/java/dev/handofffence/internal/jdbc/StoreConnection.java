@@ -11,6 +11,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
 
 /**
  * A connection that a worker holds until it is closed, so that an exhausted pool cannot block its
@@ -125,6 +126,21 @@ public final class StoreConnection implements AutoCloseable {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
       // It is closed already.
+    }
+  }
+
+  /** Ends the session of a connection that another thread uses, and frees its place in the pool. */
+  public static void terminate(Connection connection) {
+    try (connection) {
+      try {
+        connection
+            .unwrap(PGConnection.class)
+            .cancelQuery(); // a blocked backend does not detect a closed socket
+      } finally {
+        abandon(connection);
+      }
+    } catch (SQLException | RuntimeException e) {
+      // Pools fail to reset an aborted connection, and discard it.
     }
   }
 

@@ -54,6 +54,10 @@ public final class AmbiguousWork {
     return row.get(WORK.PAYLOAD);
   }
 
+  public int reconcileCount() {
+    return row.get(DISPATCH.RECONCILE_COUNT);
+  }
+
   public int attempt() {
     return row.get(DISPATCH.ATTEMPT);
   }

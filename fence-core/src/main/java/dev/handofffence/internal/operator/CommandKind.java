@@ -18,6 +18,9 @@ public enum CommandKind {
 
   RESCHEDULE,
 
+  /** Makes a failing completion callback or reconciler due. */
+  RETRY_CALL,
+
   RELEASE,
 
   DISABLE_SCOPE;

@@ -33,7 +33,7 @@ import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Select;
+import org.jooq.SelectLimitStep;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
@@ -56,7 +56,7 @@ final class ReconciliationSql {
   /** The maximum number of scopes that one poll visits. */
   static final int SCOPES = 100;
 
-  /** Keeps the backlog of one scope from starving the others. */
+  /** Keeps the backlog of one contract and scope from starving the others. */
   private static final int MAX_JOBS_PER_SCOPE = 4;
 
   /** Enough doublings to get from the minimum delay (1 ms) past the maximum (366 days). */
@@ -111,6 +111,7 @@ final class ReconciliationSql {
                     .and(CONTRACT.VERSION.eq(VERSIONS.field())));
     Table<?> next =
         ofEachContract(wanted, DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
+            .limit(inline(1))
             .asTable("next");
     CommonTableExpression<?> visited =
         name("visited")
@@ -135,7 +136,11 @@ final class ReconciliationSql {
             .asTable("due");
     return Statement.ofRows(
         withRecursive(wanted, visited)
-            .select(NUMBER, scopeKey, column(due, DISPATCH_QUEUE.WORK_ID))
+            .select(
+                NUMBER,
+                scopeKey,
+                column(due, DISPATCH_QUEUE.WORK_ID),
+                column(due, DISPATCH_QUEUE.CONTRACT_KEY))
             .from(name("visited"))
             .leftJoin(lateral(due))
             .on(trueCondition())
@@ -145,10 +150,14 @@ final class ReconciliationSql {
   }
 
   /** Selects the first queue entries, with one index scan per contract. */
-  private static Select<?> ofEachContract(
+  private static SelectLimitStep<?> ofEachContract(
       Table<?> wanted, Condition condition, Field<?> order, int limit) {
     Table<?> entry =
-        select(DISPATCH_QUEUE.SCOPE_KEY, DISPATCH_QUEUE.WORK_ID, DISPATCH_QUEUE.RECONCILE_AT)
+        select(
+                DISPATCH_QUEUE.SCOPE_KEY,
+                DISPATCH_QUEUE.CONTRACT_KEY,
+                DISPATCH_QUEUE.WORK_ID,
+                DISPATCH_QUEUE.RECONCILE_AT)
             .from(DISPATCH_QUEUE)
             .where(DISPATCH_QUEUE.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
             .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(wanted, CONTRACT.CONTRACT_KEY)))
@@ -157,10 +166,7 @@ final class ReconciliationSql {
             .orderBy(order)
             .limit(inline(limit))
             .asTable("entry");
-    return select(entry.fields())
-        .from(wanted, lateral(entry))
-        .orderBy(column(entry, order))
-        .limit(inline(limit));
+    return select(entry.fields()).from(wanted, lateral(entry)).orderBy(column(entry, order));
   }
 
   private static Statement claim() {
@@ -198,6 +204,7 @@ final class ReconciliationSql {
                 WORK.PROVIDER_KEY,
                 WORK.HEADERS,
                 DISPATCH.ATTEMPT,
+                DISPATCH.RECONCILE_COUNT,
                 DISPATCH.REVISION));
   }
 

@@ -42,7 +42,7 @@ public final class Reconciliations {
   }
 
   /** A job that is due for reconciliation. */
-  public record Due(long scopeKey, UUID workId) {}
+  public record Due(long contractKey, long scopeKey, UUID workId) {}
 
   /**
    * Finds up to {@code limit} due jobs, visiting scopes round-robin across calls.
@@ -81,7 +81,12 @@ public final class Reconciliations {
     }
     return rows.stream()
         .filter(row -> row.get(DISPATCH_QUEUE.WORK_ID) != null)
-        .map(row -> new Due(row.get(DISPATCH_QUEUE.SCOPE_KEY), row.get(DISPATCH_QUEUE.WORK_ID)))
+        .map(
+            row ->
+                new Due(
+                    row.get(DISPATCH_QUEUE.CONTRACT_KEY),
+                    row.get(DISPATCH_QUEUE.SCOPE_KEY),
+                    row.get(DISPATCH_QUEUE.WORK_ID)))
         .toList();
   }
 

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -72,6 +73,9 @@ final class SearchSql {
     WITHOUT_EFFECT,
     SUCCEEDED,
     NOT_SUCCEEDED,
+
+    /** With a failing completion callback or reconciler. */
+    FAILING_CALL,
     ALL
   }
 
@@ -103,20 +107,27 @@ final class SearchSql {
               .select(StoreSql.plansByKeys()));
 
   private static final Map<Source, Statement> QUERIES =
-      Map.of(
-          Source.BY_KEY, query(jobs(WORK.IDEMPOTENCY_KEY.eq(KEY))),
-          Source.BY_ID,
-              query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey())),
-          Source.UNFINISHED, query(unfinished(trueCondition())),
-          Source.SUSPENDED, query(suspended()),
-          Source.LEASED, query(leased()),
-          Source.OLD_EPOCH,
-              query(unfinished(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH))),
-          Source.WITHOUT_EFFECT, query(withoutEffect()),
-          Source.SUCCEEDED, query(succeeded()),
-          Source.NOT_SUCCEEDED, query(unfinished(trueCondition()).unionAll(withoutEffect())),
-          Source.ALL,
-              query(unfinished(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded())));
+      Map.ofEntries(
+          Map.entry(Source.BY_KEY, query(jobs(WORK.IDEMPOTENCY_KEY.eq(KEY)))),
+          Map.entry(
+              Source.BY_ID,
+              query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey()))),
+          Map.entry(Source.UNFINISHED, query(unfinished(trueCondition()))),
+          Map.entry(Source.SUSPENDED, query(suspended())),
+          Map.entry(Source.LEASED, query(leased())),
+          Map.entry(
+              Source.OLD_EPOCH,
+              query(unfinished(DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH)))),
+          Map.entry(Source.WITHOUT_EFFECT, query(withoutEffect())),
+          Map.entry(Source.SUCCEEDED, query(succeeded())),
+          Map.entry(
+              Source.NOT_SUCCEEDED, query(unfinished(trueCondition()).unionAll(withoutEffect()))),
+          Map.entry(
+              Source.ALL,
+              query(unfinished(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded()))),
+          Map.entry(
+              Source.FAILING_CALL,
+              query(ofEachScope(FAILING_CALL.WORK_ID, FAILING_CALL.SCOPE_KEY, trueCondition()))));
 
   private SearchSql() {}
 

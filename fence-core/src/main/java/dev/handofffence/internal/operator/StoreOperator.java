@@ -18,6 +18,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
@@ -27,6 +28,7 @@ import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -134,6 +136,35 @@ public final class StoreOperator implements WorkOperator {
         connection ->
             LookupSql.find(connection, work.scope(), work.key(), work.contractName())
                 .flatMap(StoredContent::of));
+  }
+
+  @Override
+  public List<WorkError> errors(WorkView work) {
+    return query(
+            Script.of(CommandPreambleSql.PREAMBLE, FailingCallSql.ERRORS),
+            WorkDetailsSql.binds(work))
+        .of(FailingCallSql.ERRORS)
+        .map(FailingCallSql::readError);
+  }
+
+  @Override
+  public List<FailingCall.Count> failingCallCounts() {
+    return calls(WorkFilter.all()).counts();
+  }
+
+  @Override
+  public List<FailingCall> failingCalls(WorkFilter filter, int limit) {
+    Arguments.between("limit", limit, 1, MAX_ROWS);
+    return calls(filter).list(filter, limit);
+  }
+
+  @Override
+  public CommandResult retryCalls(WorkFilter filter, AuditInfo audit) {
+    return calls(filter).retry(filter, complete(audit), dryRun, listener);
+  }
+
+  private FailingCalls calls(WorkFilter filter) {
+    return new FailingCalls(dataSource, store(), scopeKeyBatches(filter));
   }
 
   @Override

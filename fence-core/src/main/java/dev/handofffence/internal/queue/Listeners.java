@@ -1,8 +1,10 @@
 package dev.handofffence.internal.queue;
 
+import dev.handofffence.ErrorRedactor;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
 import java.time.Duration;
 import java.util.List;
@@ -20,8 +22,10 @@ public final class Listeners implements WorkListener {
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.listener");
 
   private final List<WorkListener> delegates;
+  private final ErrorRedactor redactor;
 
-  Listeners(List<WorkListener> delegates) {
+  Listeners(List<WorkListener> delegates, ErrorRedactor redactor) {
+    this.redactor = redactor;
     this.delegates = List.copyOf(delegates);
   }
 
@@ -110,6 +114,11 @@ public final class Listeners implements WorkListener {
     publish(listener -> listener.onOutcomeRecorded(event));
   }
 
+  @Override
+  public void onCallFailed(Event event) {
+    publish(listener -> listener.onCallFailed(event));
+  }
+
   private void publish(Consumer<WorkListener> event) {
     for (WorkListener listener : delegates) {
       try {
@@ -120,7 +129,10 @@ public final class Listeners implements WorkListener {
     }
   }
 
-  private static void log(Throwable thrown) {
-    LOG.warn("A listener threw {}", Failures.describe(thrown));
+  private void log(Throwable thrown) {
+    LOG.warn(
+        "A listener threw {}",
+        Failures.describe(thrown),
+        ApplicationError.of(thrown, redactor).throwable());
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.queue;
 
+import dev.handofffence.ErrorRedactor;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
@@ -30,6 +31,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
   private TransactionRunner transactions;
   private int maxPayloadBytes = MEBIBYTE;
   private final List<WorkListener> listeners = new ArrayList<>();
+  private ErrorRedactor redactor = Throwable::getMessage;
   private @Nullable UUID storeId;
   private @Nullable UUID epoch;
   private @Nullable Duration lockTimeout;
@@ -39,6 +41,12 @@ public final class QueueBuilder implements WorkQueue.Builder {
   public QueueBuilder(DataSource database) {
     this.database = Objects.requireNonNull(database, "database");
     this.transactions = new OwnTransactions(database);
+  }
+
+  @Override
+  public WorkQueue.Builder errorRedactor(ErrorRedactor redactor) {
+    this.redactor = Objects.requireNonNull(redactor, "redactor");
+    return this;
   }
 
   @Override
@@ -115,7 +123,8 @@ public final class QueueBuilder implements WorkQueue.Builder {
         database,
         transactions,
         FenceSettings.of(database, endpoints).withTimeouts(timeouts),
-        new Listeners(listeners),
+        new Listeners(listeners, redactor),
+        redactor,
         maxPayloadBytes,
         new Enqueuer(
             store,

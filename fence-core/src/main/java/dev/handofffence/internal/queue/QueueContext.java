@@ -1,5 +1,6 @@
 package dev.handofffence.internal.queue;
 
+import dev.handofffence.ErrorRedactor;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -12,5 +13,6 @@ public record QueueContext(
     TransactionRunner transactions,
     FenceSettings fences,
     Listeners listener,
+    ErrorRedactor redactor,
     int maxPayloadBytes,
     Enqueuer enqueuer) {}

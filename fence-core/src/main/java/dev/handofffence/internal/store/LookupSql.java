@@ -27,7 +27,6 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
 import org.jooq.Record1;
-import org.jooq.Select;
 import org.jooq.SelectConditionStep;
 import org.jooq.impl.SQLDataType;
 
@@ -110,7 +109,7 @@ public final class LookupSql {
   }
 
   /** Selects jobs. Their scope must be visible to the transaction. */
-  public static Select<Record> of(Condition filter) {
+  public static SelectConditionStep<Record> of(Condition filter) {
     return select(
             WORK_STATE.WORK_ID,
             SCOPE.SCOPE_ID,

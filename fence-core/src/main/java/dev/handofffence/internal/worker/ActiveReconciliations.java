@@ -1,26 +1,45 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
+import dev.handofffence.internal.operator.Reconciliations.Due;
 import dev.handofffence.internal.thread.Threads;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
- * Tracks running reconciler calls. They have their own slots, so an unresponsive provider cannot
- * starve executors. A call that times out frees its slot, but this worker does not reconcile that
- * job again until the call returns. Thread-safe.
+ * Tracks running reconciler calls. They have their own slots per contract and scope, so an
+ * unresponsive provider starves neither executors nor other reconcilers. A call that times out
+ * frees its slot, but this worker does not reconcile that job again until the call returns.
+ * Thread-safe.
  */
 final class ActiveReconciliations {
 
   private static final int EXECUTORS_PER_RECONCILER = 4;
 
+  /** A contract can use the slots of this many scopes at once. */
+  private static final int SCOPES_PER_CONTRACT = 4;
+
+  /** A slot is awaited only while its call is younger than this. */
+  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final int slots;
   private final int maxOpen;
 
-  /** The deadline of each call, by {@link System#nanoTime()}. */
-  private final Map<UUID, Long> open = new HashMap<>();
+  private final Map<UUID, Call> open = new HashMap<>();
+
+  private record Call(Due due, long startedAt, long timeoutNanos) {
+    long age() {
+      return System.nanoTime() - startedAt;
+    }
+
+    boolean isStuck() {
+      return age() >= timeoutNanos;
+    }
+  }
 
   /** Allows one reconciler per four executors, plus up to {@code concurrency} stuck calls. */
   ActiveReconciliations(int concurrency) {
@@ -34,31 +53,41 @@ final class ActiveReconciliations {
 
   /** Returns an issue if any reconciler is still running after its timeout. */
   synchronized Optional<HealthIssue> issue() {
-    int stuck = stuck();
+    long stuck = open.values().stream().filter(Call::isStuck).count();
     return stuck == 0
         ? Optional.empty()
         : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " reconcilers are stuck"));
   }
 
-  private int stuck() {
-    long now = System.nanoTime();
-    return (int) open.values().stream().filter(endsAt -> endsAt - now <= 0).count();
+  /** Waits briefly for a slot. Returns false if slow calls occupy all that the job could use. */
+  synchronized boolean awaitSlot(Due due) {
+    Predicate<Call> ofContract = call -> call.due.contractKey() == due.contractKey();
+    return awaitSlot(ofContract.and(call -> call.due.scopeKey() == due.scopeKey()), 1)
+        && awaitSlot(ofContract, SCOPES_PER_CONTRACT);
   }
 
-  /** Returns the number of free slots, waiting once if there is none. */
-  synchronized int awaitSlots(long nanos) {
-    if (free() == 0) {
-      Threads.awaitUninterruptibly(this, nanos);
+  private boolean awaitSlot(Predicate<Call> competing, int factor) {
+    while (count(competing) >= factor * maxOpen
+        || count(competing.and(call -> !call.isStuck())) >= factor * slots) {
+      if (count(competing.and(call -> call.age() < SLOW_NANOS)) == 0) {
+        return false;
+      }
+      Threads.awaitUninterruptibly(this, SLOW_NANOS / 10);
     }
-    return free();
+    return true;
   }
 
-  private int free() {
-    return Math.max(0, Math.min(slots - (open.size() - stuck()), maxOpen - open.size()));
+  private int count(Predicate<Call> condition) {
+    return (int) open.values().stream().filter(condition).count();
   }
 
-  synchronized void begin(UUID work, long nanos) {
-    open.put(work, System.nanoTime() + nanos);
+  /** Waits up to one second for any call to return. */
+  synchronized void awaitAny() {
+    Threads.awaitUninterruptibly(this, SLOW_NANOS);
+  }
+
+  synchronized void begin(Due due, long timeoutNanos) {
+    open.put(due.workId(), new Call(due, System.nanoTime(), timeoutNanos));
   }
 
   synchronized void end(UUID work) {

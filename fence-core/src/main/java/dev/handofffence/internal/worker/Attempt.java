@@ -9,9 +9,14 @@ import dev.handofffence.internal.dispatch.ClaimedWork;
 import dev.handofffence.internal.dispatch.ContractRow;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.ProviderResponse;
+import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.store.ErrorSql;
+import dev.handofffence.operator.ErrorSource;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +59,7 @@ final class Attempt {
   private volatile boolean running;
   private volatile boolean called;
   private boolean sent;
+  private volatile @Nullable ApplicationError error;
   private boolean closed;
   private boolean lossReported;
 
@@ -221,6 +227,27 @@ final class Attempt {
   void setDelayedOutcome(Exit newExit, String reason, Duration newDelay) {
     setOutcome(newExit, reason, null);
     delay = newDelay;
+  }
+
+  /** Keeps the exception to log and to store with the outcome. */
+  void failed(Throwable thrown) {
+    error = engine.context().config().redact(thrown);
+  }
+
+  Optional<ApplicationError> error() {
+    return Optional.ofNullable(error);
+  }
+
+  Stream<ErrorSql.Entry> errorsToStore() {
+    return error().stream()
+        .map(
+            each ->
+                new ErrorSql.Entry(
+                    claim().scopeKey(),
+                    workId(),
+                    ErrorSource.ATTEMPT,
+                    claim().leaseGeneration(),
+                    each));
   }
 
   /** Returns true for the first caller only. */

@@ -226,7 +226,8 @@ final class Attempts {
       LOG.warn(
           "Job {}: the thread pool threw {}; the job is postponed",
           attempt.workId(),
-          Failures.describe(failure));
+          Failures.describe(failure),
+          attempt.engine().context().config().redact(failure).throwable());
     } catch (Throwable again) {
       // The job's history still records the rejection.
     }

@@ -1,10 +1,18 @@
 package dev.handofffence.internal.worker;
 
-import java.util.UUID;
+import dev.handofffence.internal.sql.Row;
 
 /**
- * A pending completion callback.
+ * A claimed completion event.
  *
- * @param revision the job's revision when it finished
+ * @param row the event and its job, as read by the claim
+ * @param claimedAt {@link System#nanoTime()} at the claim
  */
-record CompletionEvent(long scopeKey, UUID workId, int revision, long contractKey) {}
+record CompletionEvent(Backlog backlog, Row row, long claimedAt) {
+
+  /** The events of one contract in one scope. */
+  record Backlog(String contract, long contractKey, long scopeKey) {}
+
+  /** The maximum number of events to claim from a backlog. */
+  record Quota(Backlog backlog, int limit) {}
+}

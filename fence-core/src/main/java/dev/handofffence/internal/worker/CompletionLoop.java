@@ -1,80 +1,72 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Problem;
-import dev.handofffence.internal.jdbc.CallersTransaction;
+import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.jdbc.StoreConnection;
-import dev.handofffence.internal.jdbc.UnusableStoreException;
-import dev.handofffence.internal.log.Failures;
-import dev.handofffence.internal.store.StoredWork;
-import dev.handofffence.internal.store.WorkReader;
-import dev.handofffence.internal.thread.Backoff;
+import dev.handofffence.internal.thread.WakeSignal;
+import dev.handofffence.internal.worker.CompletionEvent.Backlog;
+import dev.handofffence.internal.worker.CompletionEvent.Quota;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.UUID;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import org.jooq.Configuration;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Runs each completion callback in the transaction that deletes its event. Callbacks run on
- * separate threads, so a stuck callback does not block the others.
+ * Claims completion events in batches, runs their callbacks in parallel and aborts those that time
+ * out.
  */
 final class CompletionLoop {
 
-  private static final Logger LOG = LoggerFactory.getLogger(CompletionLoop.class);
+  private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private static final int BATCH = 100;
+  /** At most about 1/20 of the time is spent polling. */
+  private static final int POLL_COST_FACTOR = 20;
 
-  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  /** Bounds the threads that a backlog loses to aborted callbacks that never return. */
+  private static final int MAX_STUCK = 50;
 
   private final WorkerContext context;
-  private final CompletionEvents completions;
-  private final StoreConnection dispatcher;
+  private final WorkerConfig config;
+  private final StoreConnection runtime;
   private final BooleanSupplier mayDeliver;
-  private final Backoff polling =
-      new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2), new SplittableRandom());
+  private final CompletionScheduler scheduler;
+  private final Executor threads;
   private final Loop loop =
-      new Loop("completions", "Running completion callbacks", this::iterate, this::end);
+      new Loop("completions", "Running completion callbacks", this::iterate, () -> {});
+  private final WakeSignal progress = new WakeSignal();
 
-  /** Running callbacks by job id. */
-  private final Map<UUID, Call> calls = new ConcurrentHashMap<>();
+  /** The calls that have not returned, including aborted ones. */
+  private final Set<CompletionCall> calls = ConcurrentHashMap.newKeySet();
 
-  private final int maxCalls;
-  private final Executor callbackPool;
-  private final long timeout;
+  private long nextPollAt = System.nanoTime();
 
-  private record Call(FutureTask<Boolean> task, long startedAt) {}
-
-  /** Creates a loop that interrupts callbacks after {@code timeout}. */
+  /** Creates a loop that claims events on a connection that the caller closes. */
   CompletionLoop(
-      WorkerContext context, BooleanSupplier mayDeliver, Executor callbackPool, Duration timeout) {
-    WorkerConfig config = context.config();
+      WorkerContext context,
+      StoreConnection runtime,
+      BooleanSupplier mayDeliver,
+      Executor threads) {
+    this.threads = threads;
     this.context = context;
-    this.completions =
-        new CompletionEvents(config.store(), config.contracts().withCompletionHandler());
-    this.dispatcher = new StoreConnection(config.dispatcherDataSource());
+    this.config = context.config();
+    this.runtime = runtime;
     this.mayDeliver = mayDeliver;
-    this.maxCalls = PoolSize.forCallbacks(config);
-    this.callbackPool = callbackPool;
-    this.timeout = timeout.toNanos();
+    this.scheduler =
+        new CompletionScheduler(
+            PoolSize.forCallbacks(config), config.contracts().completionHandlers() > 1);
   }
 
   /** Starts the thread if any executor has a completion handler. */
   void start() {
-    if (!context.config().contracts().withCompletionHandler().isEmpty()) {
+    if (config.contracts().completionHandlers() > 0) {
       loop.start();
     }
   }
@@ -83,159 +75,152 @@ final class CompletionLoop {
     return loop;
   }
 
+  /** Saves a poll after this worker has finished a job. */
+  void expectEvent(Partition partition) {
+    String contract = Objects.requireNonNull(context.rows().find(partition.contractKey())).name();
+    scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()));
+    loop.wake();
+  }
+
   Optional<HealthIssue> issue() {
-    int hanging = hanging().size();
-    return hanging > 0
+    long stuck = calls.stream().filter(CompletionCall::hasEnded).count();
+    return stuck > 0
         ? Optional.of(
-            new HealthIssue(Problem.EXECUTORS_STUCK, hanging + " completion callbacks are stuck"))
+            new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " completion callbacks are stuck"))
         : Optional.ofNullable(loop.issue());
   }
 
-  private Map<UUID, Call> hanging() {
-    long now = System.nanoTime();
-    Map<UUID, Call> hanging = new HashMap<>(calls);
-    hanging.values().removeIf(call -> now - call.startedAt < timeout);
-    return hanging;
-  }
-
   private long iterate() throws SQLException {
-    hanging().forEach(CompletionLoop::interrupt);
+    abortOlderThan(config.stallThreshold());
+    startWaiting();
     if (!mayDeliver.getAsBoolean()) {
-      return SECOND;
+      return RECHECK_NANOS;
     }
-    if (deliverBatch() > 0) {
-      polling.reset();
-      return 0;
+    if (nextPollAt - System.nanoTime() <= 0) {
+      poll();
     }
-    return polling.next();
+    return claim() ? 0 : RECHECK_NANOS;
   }
 
-  /** Delivers events until none is due. Failed events are postponed. */
+  /** Runs the callbacks that are due, and waits until they return or time out. */
   void deliverAll() throws SQLException {
-    boolean shouldContinue = !context.config().contracts().withCompletionHandler().isEmpty();
-    while (shouldContinue && mayDeliver.getAsBoolean()) {
-      shouldContinue = deliverBatch() > 0;
-    }
-  }
-
-  /** Returns the number of events that were delivered or postponed. */
-  private int deliverBatch() throws SQLException {
-    int done = 0;
-    for (CompletionEvent event : find()) {
-      if (mayDeliver.getAsBoolean()
-          && calls.size() < maxCalls
-          && !calls.containsKey(event.workId())
-          && deliverAsync(event)) {
-        done++;
+    try {
+      poll();
+      while (!scheduler.isEmpty() && mayDeliver.getAsBoolean()) {
+        if (!claim()) {
+          runtime.close(); // a callback may need the pool's last connection
+          advance();
+        }
+      }
+    } finally {
+      runtime.close();
+      while (!advance()) {
+        // Each callback returns or times out.
       }
     }
-    return done;
   }
 
-  private List<CompletionEvent> find() throws SQLException {
-    List<CompletionEvent> due = dispatcher.inOneRoundTrip(c -> completions.find(c, BATCH));
-    if (!due.isEmpty()) {
-      dispatcher.inOneRoundTrip(
-          c -> {
-            context.rows().read(c, due.stream().map(CompletionEvent::contractKey).toList());
-            return true;
-          });
-    }
-    dispatcher.close(); // the callback may need the pool's last connection
-    return due;
+  private boolean advance() {
+    abortOlderThan(config.stallThreshold());
+    startWaiting();
+    return awaitIdle();
   }
 
-  /** Waits up to one second for the callback, then returns false and leaves it running. */
-  private boolean deliverAsync(CompletionEvent event) throws SQLException {
-    FutureTask<Boolean> task = new FutureTask<>(() -> deliver(event));
-    calls.put(event.workId(), new Call(task, System.nanoTime()));
-    try {
-      callbackPool.execute(
-          () -> {
-            try {
-              task.run();
-            } finally {
-              calls.remove(event.workId());
-            }
-          });
-    } catch (Throwable e) { // thread creation failed
-      calls.remove(event.workId());
-      throw e;
+  /** Waits briefly for the claimed events. Returns whether none is left. */
+  boolean awaitIdle() {
+    if (scheduler.hasClaims()) {
+      progress.await(RECHECK_NANOS);
     }
-    try {
-      return task.get(SECOND, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException | TimeoutException e) {
+    return !scheduler.hasClaims();
+  }
+
+  /** Leaves all claimed events to other workers. */
+  void abortAll() {
+    scheduler.dropWaiting();
+    abortOlderThan(Duration.ZERO);
+  }
+
+  private void poll() throws SQLException {
+    try (StoreConnection dispatcher = new StoreConnection(config.dispatcherDataSource())) {
+      boolean isShared = config.dispatcherDataSource() == config.runtimeDataSource();
+      (isShared ? runtime : dispatcher).inOneRoundTrip(this::find).forEach(scheduler::markDue);
+    }
+  }
+
+  private List<Backlog> find(Connection dispatcher) throws SQLException {
+    long startedAt = System.nanoTime();
+    List<Backlog> found =
+        CompletionSql.find(dispatcher, config.contracts().withCompletionHandler());
+    long pause = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), 10 * POLL_NANOS);
+    nextPollAt = startedAt + Math.max(POLL_NANOS, pause);
+    return found;
+  }
+
+  /** Returns false if there was nothing to ask for. */
+  private boolean claim() throws SQLException {
+    List<Quota> quotas = scheduler.nextClaim();
+    quotas.removeIf(
+        quota ->
+            calls.stream()
+                    .filter(call -> call.hasEnded() && call.backlog().equals(quota.backlog()))
+                    .count()
+                >= MAX_STUCK);
+    if (quotas.isEmpty()) {
       return false;
-    } catch (
-        ExecutionException e) { // an infrastructure failure; deliver() handles callback failures
-      if (e.getCause() instanceof SQLException failure) {
-        throw failure;
-      } else if (e.getCause() instanceof RuntimeException failure) {
-        throw failure;
+    }
+    scheduler.claimed(
+        quotas, runtime.inOneRoundTrip(c -> CompletionSql.claim(c, config.store(), quotas)));
+    startWaiting();
+    return true;
+  }
+
+  private void startWaiting() {
+    for (CompletionEvent next = scheduler.start(); next != null; next = scheduler.start()) {
+      CompletionEvent first = next;
+      try {
+        threads.execute(() -> occupySlot(first));
+      } catch (Throwable e) { // thread creation failed
+        scheduler.finished(first.backlog(), 0);
+        scheduler.claimed(List.of(), List.of(first));
+        throw e;
       }
-      throw (Error) e.getCause();
     }
   }
 
-  private static void interrupt(UUID work, Call call) {
-    if (call.task.cancel(true)) {
-      LOG.warn("Job {}: interrupting a completion callback that timed out", work);
+  /** Runs a callback, then any waiting ones on the same thread. */
+  private void occupySlot(CompletionEvent first) {
+    for (CompletionEvent next = first; next != null; next = scheduler.start()) {
+      CompletionCall call = new CompletionCall(context, next);
+      try {
+        calls.add(call);
+        call.run();
+      } finally {
+        calls.remove(call);
+        Thread.interrupted(); // an interrupt must not reach the next callback
+        if (call.end()) {
+          scheduler.finished(call.backlog(), call.elapsedNanos());
+        }
+      }
+    }
+    loop.wake();
+    progress.signal();
+  }
+
+  private void abortOlderThan(Duration age) {
+    for (CompletionCall call : calls) {
+      if (call.elapsedNanos() >= age.toNanos() && !call.hasEnded()) {
+        context.signals().execute(() -> abort(call));
+      }
     }
   }
 
-  /** Returns false if another worker has claimed the event. */
-  private boolean deliver(CompletionEvent event) throws SQLException {
-    Registration<?, ?> contract =
-        context
-            .config()
-            .contracts()
-            .find(Objects.requireNonNull(context.rows().find(event.contractKey())));
-    try {
-      return deliver(event, Objects.requireNonNull(contract));
-    } catch (UnusableStoreException e) {
-      throw e;
-    } catch (Throwable e) {
-      LOG.warn("Job {}: the completion callback failed: {}", event.workId(), Failures.describe(e));
-      postpone(event, e.getClass().getSimpleName());
-      return true;
+  private void abort(CompletionCall call) {
+    if (call.end()) {
+      try {
+        call.abort();
+      } finally {
+        scheduler.finished(call.backlog(), call.elapsedNanos());
+      }
     }
-  }
-
-  private void postpone(CompletionEvent event, String code) throws SQLException {
-    try (StoreConnection runtime = new StoreConnection(context.config().runtimeDataSource())) {
-      runtime.inOneRoundTrip(
-          c -> {
-            completions.postpone(c, event, code);
-            return true;
-          });
-    }
-  }
-
-  private <P, R> boolean deliver(CompletionEvent event, Registration<P, R> contract) {
-    return context
-        .config()
-        .queue()
-        .transactions()
-        .inNewTransaction(
-            tx -> {
-              CompletionEvents.Claimed claimed = claim(tx, event);
-              if (claimed.work().isPresent()) {
-                StoredWork<P, R> work =
-                    WorkReader.read(contract.definition(), claimed.work().get());
-                if (work.state().isTerminal()) { // otherwise an operator has retried the job
-                  Objects.requireNonNull(contract.completionHandler()).onCompletion(tx.dsl(), work);
-                }
-              }
-              return claimed.isClaimed();
-            });
-  }
-
-  private CompletionEvents.Claimed claim(Configuration transaction, CompletionEvent event)
-      throws SQLException {
-    return CallersTransaction.use(transaction, connection -> completions.claim(connection, event));
-  }
-
-  void end() {
-    dispatcher.close();
   }
 }

@@ -3,148 +3,323 @@ package dev.handofffence.internal.worker;
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DUE_COMPLETION_EVENT;
+import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.any;
-import static org.jooq.impl.DSL.concat;
-import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
-import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.withRecursive;
 
-import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.worker.CompletionEvent.Backlog;
+import dev.handofffence.internal.worker.CompletionEvent.Quota;
+import dev.handofffence.operator.ErrorSource;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
-import org.jooq.Condition;
+import java.util.stream.Collectors;
+import org.jooq.CommonTableExpression;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** SQL for completion events. */
+/** Finds, claims and deletes completion events. No statement scans a backlog. */
 final class CompletionSql {
 
-  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
-  static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
-  static final Param<Integer> REVISION = param("revision", SQLDataType.INTEGER);
-  static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
-  static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
-  static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
+  private static final Param<String> SCOPES = param("scopes", SQLDataType.VARCHAR);
+  private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  private static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  private static final Param<Integer> REVISION = param("revision", SQLDataType.INTEGER);
+  private static final Param<String> VERSION = param("work_version", SQLDataType.VARCHAR);
+  private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
 
-  /** Caps the exponent of the retry delay, which is at most 15 minutes. */
-  private static final int MAX_DOUBLINGS = 10;
+  private static final ArrayColumn<Quota, Long> QUOTA_CONTRACT =
+      ArrayColumn.of(
+          "quota", "contract_key", SQLDataType.BIGINT, quota -> quota.backlog().contractKey());
+  private static final ArrayColumn<Quota, Long> QUOTA_SCOPE =
+      ArrayColumn.of("quota", "scope_key", SQLDataType.BIGINT, quota -> quota.backlog().scopeKey());
+  private static final ArrayColumn<Quota, Integer> QUOTA_LIMIT =
+      ArrayColumn.of("quota", "events", SQLDataType.INTEGER, Quota::limit);
+  private static final ArrayTable<Quota> QUOTAS =
+      new ArrayTable<>(List.of(QUOTA_CONTRACT, QUOTA_SCOPE, QUOTA_LIMIT));
 
-  static final Statement DUE = find();
+  private static final Field<Long> EVENT_CONTRACT = named("event_contract", SQLDataType.BIGINT);
+  private static final Field<Long> EVENT_SCOPE = named("event_scope", SQLDataType.BIGINT);
+  private static final Field<Integer> EVENT_REVISION = named("event_revision", SQLDataType.INTEGER);
+  private static final Field<String> WORK_VERSION = named("work_version", SQLDataType.VARCHAR);
+  private static final Field<Boolean> IS_DELETED = named("is_deleted", SQLDataType.BOOLEAN);
+  static final Field<UUID> EVENT_WORK = named("event_work", SQLDataType.UUID);
+  static final Field<Integer> CALLS = named("event_calls", SQLDataType.INTEGER);
 
-  static final Statement DELETE =
+  /** False if a later event of the job supersedes this one. */
+  static final Field<Boolean> IS_LATEST = named("is_latest", SQLDataType.BOOLEAN);
+
+  private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
+  private static final Field<String> NO_SORT =
+      SessionSettings.setLocally("enable_sort", inline("off"));
+
+  /** The commit is asynchronous, since losing it only makes a call due earlier. */
+  private static final Script ENTER =
+      Script.of(
+          Statement.of(
+              select(
+                      StoreSql.EPOCH_LOCK,
+                      SessionSettings.setLocally(StoreSql.SCOPES, SCOPES),
+                      SessionSettings.setLocally("lock_timeout", inline("5s")),
+                      StoreSql.flushesCommit(false),
+                      NO_SORT)
+                  .select(StoreSql.plansByKeys())));
+
+  private static final Statement DUE = dueBacklogs();
+  private static final Script FIND =
+      Script.of(Statement.of(select(NO_SORT).select(StoreSql.plansByKeys())), DUE);
+  private static final Statement CLAIMED = claimEvents();
+  private static final Script CLAIM = ENTER.then(Script.of(CLAIMED));
+
+  private static final Statement DELETED =
       Statement.ofRows(
-          deleteFrom(COMPLETION_EVENT)
-              .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(
-                  COMPLETION_EVENT.WORK_ID.in(
-                      select(WORK.WORK_ID)
-                          .from(WORK)
-                          .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-                          .and(WORK.WORK_ID.eq(WORK_ID))
-                          .forNoKeyUpdate()
-                          .skipLocked()))
-              .and(COMPLETION_EVENT.REVISION.le(REVISION))
-              .returning(COMPLETION_EVENT.WORK_ID));
-
-  static final Statement READ_WORK =
-      Statement.ofRows(
-          LookupSql.of(
-              WORK.SCOPE_KEY
-                  .eq(SCOPE_KEY)
-                  .and(WORK.WORK_ID.eq(WORK_ID))
-                  // A later event supersedes this one.
-                  .and(
-                      JooqCompat.notExists(
-                          selectOne()
-                              .from(COMPLETION_EVENT)
-                              .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
-                              .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
-                              .and(COMPLETION_EVENT.REVISION.gt(REVISION))))));
-
-  /** Finds due events of the given contracts in all scopes. Requires the dispatcher role. */
-  static final Script FIND = Script.of(DUE);
-
-  /**
-   * Deletes an event and the job's earlier events, and reads the job. The lock on the job prevents
-   * concurrent and out-of-order callbacks.
-   */
-  static final Script CLAIM =
+          select(
+                  DSL.function(
+                          name("durable", "delete_completion_event"),
+                          SQLDataType.BOOLEAN,
+                          SCOPE_KEY,
+                          WORK_ID,
+                          REVISION,
+                          VERSION)
+                      .as(IS_DELETED))
+              .from(STORE)
+              .where(StoreSql.IS_USABLE));
+  private static final Script DELETE =
       Script.of(
           Statement.of(
               select(StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY), StoreSql.LIMIT_IDLE_TIME)),
-          StoreSql.READ,
-          DELETE,
-          READ_WORK);
+          DELETED);
+  private static final Script BEGIN_AND_DELETE =
+      Script.of(Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")).then(DELETE);
+  private static final Script PROBE = Script.of(Statement.of(selectOne()));
 
-  /** Reschedules an event after its callback failed. */
-  static final Script POSTPONE =
+  private static final Script POSTPONE =
       Script.of(
-          Statement.of(select(StoreSql.setScope(SCOPE_KEY))),
           Statement.of(
               update(COMPLETION_EVENT)
-                  .set(COMPLETION_EVENT.ATTEMPTS, COMPLETION_EVENT.ATTEMPTS.plus(inline(1)))
-                  .set(COMPLETION_EVENT.DUE_AT, nextTry())
-                  .set(COMPLETION_EVENT.CODE, CODE)
-                  .where(matchesEvent())));
+                  .set(
+                      COMPLETION_EVENT.DUE_AT,
+                      afterBackoff(COMPLETION_EVENT.ATTEMPTS.minus(inline(1))))
+                  .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+                  .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))));
 
   private CompletionSql() {}
 
-  private static Statement find() {
-    Table<?> due =
-        select(
-                DUE_COMPLETION_EVENT.SCOPE_KEY,
-                DUE_COMPLETION_EVENT.WORK_ID,
-                DUE_COMPLETION_EVENT.REVISION,
-                DUE_COMPLETION_EVENT.CONTRACT_KEY,
-                DUE_COMPLETION_EVENT.DUE_AT)
-            .from(DUE_COMPLETION_EVENT)
-            .where(DUE_COMPLETION_EVENT.CONTRACT_KEY.eq(CONTRACT.CONTRACT_KEY))
-            .and(
-                DUE_COMPLETION_EVENT.DUE_AT.le(
-                    SessionSettings.function("now", SQLDataType.INSTANT)))
-            .orderBy(DUE_COMPLETION_EVENT.DUE_AT)
-            .limit(LIMIT)
-            .asTable("due");
+  /**
+   * Returns the backlogs with due events of the given contracts, each formatted as {@code
+   * name/version}.
+   */
+  static List<Backlog> find(Connection dispatcher, List<String> contracts) throws SQLException {
+    return new RoundTrip()
+        .add(FIND, new Binds().set(CONTRACTS, contracts.toArray(String[]::new)))
+        .executePrepared(dispatcher)
+        .of(DUE)
+        .map(
+            row ->
+                new Backlog(row.get(CONTRACT.NAME), row.get(EVENT_CONTRACT), row.get(EVENT_SCOPE)));
+  }
+
+  /**
+   * Counts a call of each due event, schedules its retry and reads its job. Skips locked events.
+   */
+  static List<CompletionEvent> claim(Connection runtime, StoreIdentity store, List<Quota> quotas)
+      throws SQLException {
+    Map<Long, String> names = new HashMap<>();
+    quotas.forEach(quota -> names.put(quota.backlog().contractKey(), quota.backlog().contract()));
+    String scopes =
+        quotas.stream()
+            .map(quota -> Long.toString(quota.backlog().scopeKey()))
+            .collect(Collectors.joining(",", "{", "}"));
+    Binds binds = QUOTAS.bind(StoreSql.bind(new Binds(), store).set(SCOPES, scopes), quotas);
+    return new RoundTrip()
+        .add(CLAIM, binds)
+        .executePrepared(runtime)
+        .of(CLAIMED)
+        .map(
+            row -> {
+              long contract = row.get(EVENT_CONTRACT);
+              return new CompletionEvent(
+                  new Backlog(
+                      Objects.requireNonNull(names.get(contract)), contract, row.get(EVENT_SCOPE)),
+                  row,
+                  System.nanoTime());
+            });
+  }
+
+  /**
+   * Locks the job and deletes the event in the callback's transaction.
+   *
+   * @return false if the event is gone, or the job is locked, or the job or the epoch has changed
+   */
+  static boolean delete(
+      Connection transaction, StoreIdentity store, Row event, boolean setsIsolation)
+      throws SQLException {
+    Binds binds =
+        StoreSql.bind(new Binds(), store)
+            .set(SCOPE_KEY, event.get(EVENT_SCOPE))
+            .set(WORK_ID, event.get(EVENT_WORK))
+            .set(REVISION, event.get(EVENT_REVISION))
+            .set(VERSION, event.get(WORK_VERSION));
+    return new RoundTrip()
+            .add(setsIsolation ? BEGIN_AND_DELETE : DELETE, binds)
+            .executePrepared(transaction)
+            .of(DELETED)
+            .stream()
+            .anyMatch(row -> row.get(IS_DELETED));
+  }
+
+  /** Throws if the transaction is aborted. The driver attaches the original error as the cause. */
+  static void probe(Connection transaction) throws SQLException {
+    new RoundTrip().add(PROBE, new Binds()).send(transaction, null);
+  }
+
+  /** Stores the error of a callback or reconciler. A callback's backoff restarts now. */
+  static Results recordFailure(Connection runtime, StoreIdentity store, ErrorSql.Entry error)
+      throws SQLException {
+    Binds binds =
+        new Binds()
+            .set(SCOPES, "{" + error.scopeKey() + "}")
+            .set(SCOPE_KEY, error.scopeKey())
+            .set(WORK_ID, error.workId());
+    RoundTrip roundTrip = new RoundTrip().add(ENTER, binds);
+    if (error.source() == ErrorSource.CALLBACK) {
+      roundTrip.add(POSTPONE, binds);
+    }
+    return ErrorSql.append(roundTrip, store, List.of(error)).send(runtime, null);
+  }
+
+  /** A loose index scan that reads the first event of each backlog. */
+  private static Statement dueBacklogs() {
+    var event = DUE_COMPLETION_EVENT;
+    Table<?> next =
+        select(event.SCOPE_KEY, event.DUE_AT)
+            .from(event)
+            .where(event.ATTEMPTS.ge(inline(0)))
+            .and(event.CONTRACT_KEY.eq(EVENT_CONTRACT))
+            .and(event.SCOPE_KEY.gt(EVENT_SCOPE))
+            .orderBy(event.SCOPE_KEY, event.DUE_AT)
+            .limit(inline(1))
+            .asTable("next");
+    Field<Boolean> isDue = named("is_due", SQLDataType.BOOLEAN);
+    CommonTableExpression<?> backlog =
+        name("backlog")
+            .as(
+                select(
+                        CONTRACT.CONTRACT_KEY.as(EVENT_CONTRACT),
+                        inline(Long.MIN_VALUE).as(EVENT_SCOPE),
+                        inline(false).as(isDue))
+                    .from(CONTRACT)
+                    .where(
+                        DSL.concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION).eq(any(CONTRACTS)))
+                    .unionAll(
+                        select(
+                                EVENT_CONTRACT,
+                                column(next, event.SCOPE_KEY),
+                                field(column(next, event.DUE_AT).le(NOW)))
+                            .from(table(name("backlog")), lateral(next))));
     return Statement.ofRows(
-        select(
-                column(due, DUE_COMPLETION_EVENT.SCOPE_KEY),
-                column(due, DUE_COMPLETION_EVENT.WORK_ID),
-                column(due, DUE_COMPLETION_EVENT.REVISION),
-                column(due, DUE_COMPLETION_EVENT.CONTRACT_KEY))
-            .from(CONTRACT, lateral(due))
-            .where(concat(CONTRACT.NAME, inline("/"), CONTRACT.VERSION).eq(any(CONTRACTS)))
-            .orderBy(column(due, DUE_COMPLETION_EVENT.DUE_AT))
-            .limit(LIMIT));
+        withRecursive(backlog)
+            .select(CONTRACT.NAME, EVENT_CONTRACT, EVENT_SCOPE)
+            .from(backlog)
+            .join(CONTRACT)
+            .on(CONTRACT.CONTRACT_KEY.eq(EVENT_CONTRACT))
+            .where(isDue));
   }
 
-  private static Condition matchesEvent() {
-    return COMPLETION_EVENT
-        .SCOPE_KEY
-        .eq(SCOPE_KEY)
-        .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
-        .and(COMPLETION_EVENT.REVISION.eq(REVISION));
+  private static Statement claimEvents() {
+    var event = COMPLETION_EVENT;
+    Field<Object> ctid = field(name("ctid"));
+    Table<?> due =
+        select(ctid.as("location"))
+            .from(event)
+            .where(event.ATTEMPTS.ge(inline(0)))
+            .and(event.CONTRACT_KEY.eq(QUOTA_CONTRACT.field()))
+            .and(event.SCOPE_KEY.eq(QUOTA_SCOPE.field()))
+            .and(event.DUE_AT.le(NOW))
+            .orderBy(event.DUE_AT)
+            .limit(QUOTA_LIMIT.field())
+            .forUpdate()
+            .skipLocked()
+            .asTable("due");
+    CommonTableExpression<?> claimed =
+        name("claimed")
+            .as(
+                update(event)
+                    .set(event.ATTEMPTS, event.ATTEMPTS.plus(inline(1)))
+                    .set(event.DUE_AT, afterBackoff(event.ATTEMPTS))
+                    .where(
+                        "{0} = any (array({1}))",
+                        ctid, select(due.fields()).from(QUOTAS.table(), lateral(due)))
+                    .and(StoreSql.epochNo().isNotNull())
+                    .returningResult(
+                        event.CONTRACT_KEY.as(EVENT_CONTRACT),
+                        event.SCOPE_KEY.as(EVENT_SCOPE),
+                        event.WORK_ID.as(EVENT_WORK),
+                        event.REVISION.as(EVENT_REVISION),
+                        event.ATTEMPTS.as(CALLS)));
+    Field<Integer> latest =
+        field(
+            select(DSL.max(event.REVISION))
+                .from(event)
+                .where(event.SCOPE_KEY.eq(EVENT_SCOPE))
+                .and(event.WORK_ID.eq(EVENT_WORK)));
+    var lookup =
+        LookupSql.of(WORK.SCOPE_KEY.eq(EVENT_SCOPE).and(WORK.WORK_ID.eq(EVENT_WORK))).getQuery();
+    lookup.addSelect(
+        SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION)
+            .as(WORK_VERSION));
+    lookup.addLimit(inline(1)); // keeps the planner from reordering the join
+    Table<?> job = lookup.asTable("job");
+    return Statement.ofRows(
+        DSL.with(claimed)
+            .select(
+                EVENT_CONTRACT,
+                EVENT_SCOPE,
+                EVENT_WORK,
+                EVENT_REVISION,
+                CALLS,
+                field(latest.eq(EVENT_REVISION)).as(IS_LATEST))
+            .select(job.fields())
+            .from(claimed, lateral(job)));
   }
 
-  private static Field<Instant> nextTry() {
+  /** One second, doubled for each earlier call, and at most 15 minutes. */
+  private static Field<Instant> afterBackoff(Field<Integer> earlierCalls) {
     return field(
-        "{0} + least(power(2, {1}), 900) * interval '1 second'",
-        SQLDataType.INSTANT,
-        SessionSettings.clock(),
-        least(COMPLETION_EVENT.ATTEMPTS, inline(MAX_DOUBLINGS)));
+        "{0} + least(power(2, least({1}, 10)), 900) * interval '1 second'",
+        SQLDataType.INSTANT, SessionSettings.clock(), earlierCalls);
   }
 }

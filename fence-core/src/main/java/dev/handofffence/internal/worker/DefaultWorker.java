@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.Claimer.Found;
@@ -81,9 +82,9 @@ final class DefaultWorker implements Worker {
     this.completions =
         new CompletionLoop(
             context,
+            engine.connections().main(),
             () -> mayClaim() && !isDraining(),
-            Threads.pool("callback"),
-            config.stallThreshold());
+            Threads.pool("callback"));
     this.polling =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
   }
@@ -103,8 +104,8 @@ final class DefaultWorker implements Worker {
     loop.wake();
   }
 
-  private void wakeCompletions() {
-    completions.loop().wake();
+  private void wakeCompletions(Partition partition) {
+    completions.expectEvent(partition);
   }
 
   /** Claims one batch and returns the delay until the next iteration, in nanoseconds. */
@@ -294,6 +295,7 @@ final class DefaultWorker implements Worker {
     }
     beginToDrain();
     engine.cancelAll();
+    completions.abortAll();
     context.signals().execute(stop::cancel);
     awaitEnd(timeout.plus(GRACE).plus(GRACE));
   }
@@ -333,7 +335,11 @@ final class DefaultWorker implements Worker {
     boolean isDone = false;
     while (!isDone && stopDeadline - System.nanoTime() > 0) {
       context.attempts().releasePrefetched(engine);
-      isDone = engine.stats().open().awaitNone(RECHECK_NANOS) && reconciling.open().count() == 0;
+      isDone =
+          engine.stats().open().awaitNone(RECHECK_NANOS)
+              && reconciling.open().count() == 0
+              && completions.loop().join(Duration.ofNanos(RECHECK_NANOS))
+              && completions.awaitIdle();
     }
     if (!isDone) {
       timedOut = true;
@@ -346,7 +352,7 @@ final class DefaultWorker implements Worker {
     engine.stop(GRACE);
     loop.join(GRACE);
     heartbeat.loop().join(GRACE);
-    completions.loop().join(GRACE);
+
     ended.countDown();
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.log.Failures;
 import java.sql.SQLException;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,7 @@ final class Engine {
   private final RunStats stats = new RunStats();
   private final FlowWaits waits = new FlowWaits();
   private final boolean isBackground;
-  private final Runnable onCompletion;
+  private final Consumer<Partition> onCompletion;
   private final Runnable onReady;
 
   private volatile boolean started;
@@ -43,7 +45,11 @@ final class Engine {
    * @param onCompletion called when an outcome creates a completion event
    * @param onReady called when an outcome schedules another attempt
    */
-  Engine(WorkerContext context, boolean isBackground, Runnable onCompletion, Runnable onReady) {
+  Engine(
+      WorkerContext context,
+      boolean isBackground,
+      Consumer<Partition> onCompletion,
+      Runnable onReady) {
     WorkerConfig config = context.config();
     this.context = context;
     this.isBackground = isBackground;
@@ -174,7 +180,7 @@ final class Engine {
     } else if (state != null
         && state.isTerminal()
         && attempt.contract().definition().notifiesOnCompletion()) {
-      onCompletion.run();
+      onCompletion.accept(attempt.work().partition());
     }
   }
 
@@ -190,7 +196,8 @@ final class Engine {
                 LOG.warn(
                     "Job {}: a cancellation callback threw {}",
                     attempt.workId(),
-                    Failures.describe(e));
+                    Failures.describe(e),
+                    context.config().redact(e).throwable());
               }
             });
   }

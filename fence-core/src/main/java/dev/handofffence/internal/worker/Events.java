@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.NextState;
+import dev.handofffence.internal.log.ApplicationError;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,7 @@ final class Events {
       int attempt,
       Optional<WorkState> state,
       Optional<String> code,
+      Optional<Throwable> error,
       Duration duration,
       Map<String, String> headers)
       implements WorkListener.Event {
@@ -66,6 +68,20 @@ final class Events {
     }
   }
 
+  void callFailed(CallReporter.Call call, Throwable error) {
+    listener.onCallFailed(
+        new AttemptEvent(
+            call.contract(),
+            call.scope(),
+            call.workId(),
+            call.number(),
+            Optional.empty(),
+            Optional.of(call.label()),
+            Optional.of(error),
+            Duration.ZERO,
+            call.headers()));
+  }
+
   private static void publish(
       Consumer<WorkListener.Event> event,
       Attempt attempt,
@@ -80,6 +96,7 @@ final class Events {
             attempt.claim().attempt(),
             Optional.ofNullable(state),
             Optional.ofNullable(code),
+            attempt.error().map(ApplicationError::throwable),
             Duration.ofNanos(elapsedNanos),
             attempt.work().headers()));
   }

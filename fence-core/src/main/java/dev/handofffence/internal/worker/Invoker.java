@@ -15,7 +15,9 @@ import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.handoff.CommitVerifier;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
+import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.log.JobMdc;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.WorkReader;
 import java.lang.invoke.MethodHandles;
@@ -53,7 +55,25 @@ final class Invoker {
   }
 
   void invoke(Attempt attempt) {
-    invoke(attempt, attempt.contract());
+    JobMdc.run(
+        attempt.workId(),
+        attempt.terms().name(),
+        attempt.claim().scope(),
+        attempt.claim().attempt(),
+        () -> {
+          invoke(attempt, attempt.contract());
+          attempt.error().ifPresent(error -> log(attempt, error));
+        });
+  }
+
+  private static void log(Attempt attempt, ApplicationError error) {
+    LOG.warn(
+        "Job {} attempt {} failed: {}, {}",
+        attempt.workId(),
+        attempt.claim().attempt(),
+        attempt.code(),
+        error.summary(),
+        error.throwable());
   }
 
   private <P, R> void invoke(Attempt attempt, Registration<P, R> contract) {
@@ -123,6 +143,7 @@ final class Invoker {
           failureCode,
           Failures.describe(e));
       attempt.setOutcome(Exit.UNAVAILABLE, failureCode, null);
+      attempt.failed(e);
     }
     return null;
   }
@@ -223,11 +244,6 @@ final class Invoker {
 
   private static void ambiguous(Attempt attempt, String code, Throwable failure) {
     attempt.setOutcome(Exit.UNKNOWN, code, null);
-    LOG.warn(
-        "Job {} attempt {} has an ambiguous outcome: {}, {}",
-        attempt.workId(),
-        attempt.claim().attempt(),
-        code,
-        Failures.describe(failure));
+    attempt.failed(failure);
   }
 }

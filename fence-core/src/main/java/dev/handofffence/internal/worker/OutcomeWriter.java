@@ -8,6 +8,7 @@ import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.store.ErrorSql;
 import dev.handofffence.internal.thread.Threads;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -157,8 +158,9 @@ final class OutcomeWriter {
       List<AttemptOutcome> outcomes = batch.stream().map(Attempt::outcome).toList();
       List<ProviderResponse> responses =
           batch.stream().map(Attempt::response).filter(Objects::nonNull).toList();
+      List<ErrorSql.Entry> errors = batch.stream().flatMap(Attempt::errorsToStore).toList();
       List<@Nullable NextState> states =
-          connection.inOneRoundTrip(c -> leases.finish(c, outcomes, responses));
+          connection.inOneRoundTrip(c -> leases.finish(c, outcomes, responses, errors));
       for (int i = 0; i < batch.size(); i++) {
         NextState next = states.get(i);
         if (next == null) {

@@ -7,11 +7,11 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.operator.AmbiguousWork;
 import dev.handofffence.internal.operator.ReconciliationWriter;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.operator.ErrorSource;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -26,16 +26,31 @@ final class ReconcilerCall {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconcilerCall.class);
 
+  private final WorkerContext context;
+  private final CallReporter reporter;
+
   private final ReconciliationWriter writer;
   private final AmbiguousWork work;
   private final Registration<?, ?> contract;
   private final RunStats stats;
 
   ReconcilerCall(
+      WorkerContext context,
       ReconciliationWriter writer,
       AmbiguousWork work,
       Registration<?, ?> contract,
       RunStats stats) {
+    this.context = context;
+    this.reporter =
+        new CallReporter(
+            context,
+            new CallReporter.Call(
+                ErrorSource.RECONCILER,
+                work.contractName(),
+                work.scope(),
+                work.workId(),
+                work.reconcileCount(),
+                work.headers()));
     this.writer = writer;
     this.work = work;
     this.contract = contract;
@@ -44,13 +59,17 @@ final class ReconcilerCall {
 
   void run(CancellationToken cancellation) {
     stats.recordReconcilerCall();
+    reporter.withMdc(() -> reconcile(cancellation));
+  }
+
+  private void reconcile(CancellationToken cancellation) {
     try {
       decide(contract, cancellation);
     } catch (InterruptedException e) {
+      reporter.failed(e);
       Thread.currentThread().interrupt();
-      failed(Failures.describe(e));
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
-      failed(Failures.describe(e));
+      reporter.failed(e);
     }
   }
 
@@ -80,7 +99,18 @@ final class ReconcilerCall {
     StoredWork<P, R> job = work(definition);
     try (CancellationSource timeout = CancellationSource.linkedTo(cancellation)) {
       CancellationToken token = timeout.cancelAfter(definition.leaseDuration()).token();
-      return reconciler.reconcile(job, token);
+      Thread caller = Thread.currentThread();
+      CancellationToken.Registration watch =
+          token.onCancel(
+              () -> {
+                if (!cancellation.isCancelled()) {
+                  Throwable error = CallReporter.timeout(caller, definition.leaseDuration());
+                  context.signals().execute(() -> reporter.failed(error));
+                }
+              });
+      try (watch) {
+        return reconciler.reconcile(job, token);
+      }
     }
   }
 

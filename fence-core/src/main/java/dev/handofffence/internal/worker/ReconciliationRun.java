@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -28,7 +27,6 @@ final class ReconciliationRun {
   private static final Logger LOG = LoggerFactory.getLogger(ReconciliationRun.class);
 
   private static final int BATCH = 50;
-  private static final long SLOT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final WorkerContext context;
   private final Reconciliations store;
@@ -80,18 +78,23 @@ final class ReconciliationRun {
   private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
     List<Due> found = dispatcher.inOneRoundTrip(c -> store.find(c, BATCH));
     dispatcher.close(); // the runtime connection may come from the same pool
-    boolean isNew = false;
-    for (Due due : found) {
-      if (tried.add(due)) {
-        isNew = true;
-        awaitSlot();
-        if (shouldContinue() && !isBusy(due)) {
-          claim(due, runtime);
-        }
+    List<Due> untried = found.stream().filter(due -> !tried.contains(due)).toList();
+    int triedBefore = tried.size();
+    for (Due due : untried) {
+      if (isBusy(due)) {
+        tried.add(due);
+      } else if (shouldContinue()
+          && context.activeReconciliations().awaitSlot(due)
+          && shouldContinue()) {
+        tried.add(due);
+        claim(due, runtime);
       }
     }
     runtime.close();
-    return isNew;
+    if (!untried.isEmpty() && tried.size() == triedBefore) {
+      context.activeReconciliations().awaitAny();
+    }
+    return !untried.isEmpty();
   }
 
   /** A running executor could still cause the effect after the provider has denied it. */
@@ -100,29 +103,21 @@ final class ReconciliationRun {
         || context.attempts().has(due.workId());
   }
 
-  private void awaitSlot() {
-    while (shouldContinue() && context.activeReconciliations().awaitSlots(SLOT_WAIT_NANOS) == 0) {
-      // Recheck the limits after each wait.
-    }
-  }
-
   private void claim(Due due, StoreConnection runtime) throws SQLException {
     Optional<AmbiguousWork> claimed = runtime.inOneRoundTrip(c -> store.claim(c, due));
     if (claimed.isPresent()) {
-      submit(claimed.get());
+      submit(due, claimed.get());
     }
   }
 
-  private void submit(AmbiguousWork work) {
+  private void submit(Due due, AmbiguousWork work) {
     Registration<?, ?> contract =
         context.config().contracts().find(work.contractName(), work.contractVersion());
     if (contract != null) {
       left--;
       stats.open().begin();
-      context
-          .activeReconciliations()
-          .begin(work.workId(), contract.definition().leaseDuration().toNanos());
-      execute(work, new ReconcilerCall(writer, work, contract, stats));
+      context.activeReconciliations().begin(due, contract.definition().leaseDuration().toNanos());
+      execute(work, new ReconcilerCall(context, writer, work, contract, stats));
     }
   }
 
@@ -143,7 +138,11 @@ final class ReconciliationRun {
                 }
               });
     } catch (Throwable e) { // rejected, or thread creation failed
-      LOG.warn("Job {}: the thread pool threw {}", work.workId(), Failures.describe(e));
+      LOG.warn(
+          "Job {}: the thread pool threw {}",
+          work.workId(),
+          Failures.describe(e),
+          context.config().redact(e).throwable());
       if (begun.compareAndSet(false, true)) {
         end(work);
       }

@@ -65,6 +65,13 @@ final class Registrations {
     return byKey.keySet().stream().map(Key::name).distinct().toList();
   }
 
+  long completionHandlers() {
+    return byKey.values().stream()
+        .filter(each -> each.completionHandler() != null)
+        .distinct()
+        .count();
+  }
+
   boolean hasReconcilers() {
     return !reconciled.isEmpty();
   }

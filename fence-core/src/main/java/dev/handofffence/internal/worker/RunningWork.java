@@ -41,6 +41,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             transactions,
             attempt.token(),
             attempt.timeout(),
+            attempt::failed,
             (code, elapsed) -> events.decided(attempt, code, elapsed));
   }
 

@@ -3,8 +3,10 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.FailureKind;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.sql.SqlFailure;
+import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.Claimer.Found;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,9 +22,6 @@ final class SingleRun {
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
-  /** {@code runOnce} never interrupts a completion callback. */
-  private static final Duration FOREVER = Duration.ofDays(365);
-
   private final WorkerContext context;
 
   /** Carries the round-robin position to the next run. Null while a run is using it. */
@@ -37,7 +36,7 @@ final class SingleRun {
     if (!stats.isStopped() && context.config().contracts().hasReconcilers()) {
       reconcile(maxJobs, maxTime, cancellation, stats);
     }
-    if (!stats.isStopped()) {
+    if (!stats.isStopped() && context.config().contracts().completionHandlers() > 0) {
       runCompletionCallbacks(maxTime, cancellation, stats);
     }
     return stats;
@@ -46,7 +45,7 @@ final class SingleRun {
   private RunStats runAttempts(int maxJobs, Duration maxTime, CancellationToken cancellation) {
     FairScheduler last = scheduler.getAndSet(null);
     FairScheduler own = last == null ? new FairScheduler(System::nanoTime) : last;
-    Engine engine = new Engine(context, false, () -> {}, () -> {});
+    Engine engine = new Engine(context, false, partition -> {}, () -> {});
     CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
     try {
       claimAll(new Claimer(engine, own), engine, maxJobs, maxTime, cancellation);
@@ -106,15 +105,13 @@ final class SingleRun {
     CompletionLoop completions =
         new CompletionLoop(
             context,
+            new StoreConnection(context.config().runtimeDataSource()),
             () -> !cancellation.isCancelled() && endsAt - System.nanoTime() > 0,
-            Runnable::run,
-            FOREVER);
+            Threads.pool("callback"));
     try {
       completions.deliverAll();
     } catch (SQLException | UnusableStoreException e) {
       stats.stopped(problemOf("Running completion callbacks", e));
-    } finally {
-      completions.end();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.queue.QueueContext;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
@@ -24,6 +25,10 @@ record WorkerConfig(
     Duration stallThreshold,
     Duration drainTimeout,
     Duration stopTimeout) {
+
+  ApplicationError redact(Throwable error) {
+    return ApplicationError.of(error, queue.redactor());
+  }
 
   DataSource runtimeDataSource() {
     return queue.database();

@@ -72,7 +72,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   List<@Nullable NextState> finish(List<AttemptOutcome> outcomes) throws SQLException {
-    return leases.finish(connection, outcomes, List.of());
+    return leases.finish(connection, outcomes, List.of(), List.of());
   }
 
   /** Recovers the expired leases of all workers. */

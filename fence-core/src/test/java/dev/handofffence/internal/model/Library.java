@@ -227,7 +227,7 @@ final class Library implements AutoCloseable {
 
   /** Records the outcome, individually if the batch skips it. */
   private String end(AttemptOutcome report) throws SQLException {
-    NextState next = leases.finish(runtime, List.of(report), List.of()).get(0);
+    NextState next = leases.finish(runtime, List.of(report), List.of(), List.of()).get(0);
     return text(next == null ? leases.finishOne(runtime, report, TIMEOUT) : next);
   }
 

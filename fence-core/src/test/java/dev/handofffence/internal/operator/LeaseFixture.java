@@ -33,7 +33,7 @@ final class LeaseFixture extends OperatorFixture {
     store.change("dispatch", work, "reconcile_at = '-infinity'");
     try (Connection runtime = store.database.runtime().getConnection()) {
       return new Reconciliations(store.identity(), List.of(), List.of())
-          .claim(runtime, new Due(ScopeKey.of(scope), work))
+          .claim(runtime, new Due(0, ScopeKey.of(scope), work))
           .orElseThrow();
     } catch (SQLException e) {
       throw new IllegalStateException(e);

@@ -50,7 +50,7 @@ class AttemptTest {
           new Engine(
               ((WorkerBuilder) store.builder().register(executor)).context(),
               true,
-              () -> {},
+              partition -> {},
               () -> {}),
           CLAIMED_AT);
     }

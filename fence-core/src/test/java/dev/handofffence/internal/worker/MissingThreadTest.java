@@ -12,6 +12,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import java.time.Duration;
@@ -30,8 +31,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class MissingThreadTest {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
-
   @AutoClose private final Store store = new Store();
 
   @Test
@@ -47,11 +46,14 @@ class MissingThreadTest {
         .runOnce(1, Duration.ofMinutes(5));
     CompletionLoop completions =
         new CompletionLoop(
-            ((WorkerBuilder) builder).context(), () -> true, failingOnce(Runnable::run), TIMEOUT);
+            ((WorkerBuilder) builder).context(),
+            new StoreConnection(store.database.runtime()),
+            () -> true,
+            failingOnce(Runnable::run));
 
     assertThatThrownBy(completions::deliverAll).isInstanceOf(OutOfMemoryError.class);
+    store.change("completion_event", work, "due_at = now()");
     completions.deliverAll();
-    completions.end();
 
     assertThat(executor.notified).containsExactly(work);
   }

@@ -33,6 +33,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       FailoverCommands.class,
       WorkCommands.class,
       FlowCommands.class,
+      CallCommands.class,
       StatsCommand.class,
       ScopeCommands.class,
       WorkerCommands.class,

@@ -5,6 +5,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Option;
     subcommands = {
       WorkCommands.ListJobs.class,
       WorkCommands.Show.class,
+      WorkCommands.Errors.class,
       WorkCommands.Retry.class,
       WorkCommands.Reschedule.class,
       WorkCommands.Resolve.class,
@@ -124,6 +126,50 @@ final class WorkCommands {
         history.print(out(), false);
         out().println();
       }
+    }
+  }
+
+  @Command(
+      name = "errors",
+      description =
+          "Prints the exceptions of the ten newest matching jobs. They may contain application data.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Errors extends StoreCommand {
+    @Mixin private FilterOptions filters;
+
+    @Override
+    public Integer call() {
+      WorkOperator operator = operator();
+      List<WorkView> jobs = operator.list(filters.filter(operator), Show.MAX_JOBS);
+      Rows rows = Rows.of("key", "at", "source", "number", "exception", "message", "stackTrace");
+      for (WorkView work : jobs) {
+        for (WorkError error : operator.errors(work)) {
+          rows.add(
+              work.key(),
+              error.recordedAt(),
+              error.source(),
+              error.number(),
+              error.exceptionClass(),
+              error.message(),
+              error.stackTrace());
+          if (!asJson) {
+            out()
+                .printf(
+                    "%s  %s  %s %d%n%s%n%n",
+                    work.key(),
+                    Times.text(error.recordedAt()),
+                    error.source(),
+                    error.number(),
+                    error.stackTrace());
+          }
+        }
+      }
+      if (asJson) {
+        rows.print(out(), true);
+      } else if (rows.isEmpty() && !jobs.isEmpty()) {
+        err().println("No exception is stored.");
+      }
+      return found(!jobs.isEmpty(), filters);
     }
   }
 

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
 import org.flywaydb.core.Flyway;
+import org.jooq.DSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -97,6 +100,40 @@ class FenceTest {
       assertThat(SHELL.fence((cancel + " --contract " + name).split(" ")).out())
           .startsWith("1 changed");
     }
+  }
+
+  private record Receipt()
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+    @Override
+    public WorkContract<String, String> contract() {
+      return WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT)
+          .notifyOnCompletion();
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return WorkExit.succeeded("sent");
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      throw new IllegalStateException("no such order");
+    }
+  }
+
+  @Test
+  void failingCallback_isListedExplainedAndRetried() {
+    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    queue.enqueueAndCommit(new Receipt().contract().request("mail-1", "a note"));
+    Worker.builder(queue).register(new Receipt()).runOnce(10, Duration.ofMinutes(5));
+
+    assertThat(SHELL.fence("calls", "list").out())
+        .contains("mail-1", "IllegalStateException")
+        .doesNotContain("no such order");
+    assertThat(SHELL.fence("work", "errors", "mail-1").out())
+        .contains("no such order", "Receipt.onCompletion");
+    assertThat(SHELL.fence("calls", "retry", "mail-1", "--reason", "fixed").out())
+        .contains("1 changed");
   }
 
   @Test

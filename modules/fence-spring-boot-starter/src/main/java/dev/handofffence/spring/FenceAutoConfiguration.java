@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.ErrorRedactor;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
@@ -73,6 +74,7 @@ class FenceAutoConfiguration {
       SchemaDeployment fenceSchemaDeployment,
       ObjectProvider<PlatformTransactionManager> managers,
       ObjectProvider<DSLContext> jooq,
+      ObjectProvider<ErrorRedactor> redactor,
       ObjectProvider<WorkListener> listeners) {
     WorkQueue.Builder queue =
         WorkQueue.builder(fenceDatabase.source())
@@ -88,6 +90,7 @@ class FenceAutoConfiguration {
     Optional.ofNullable(properties.handoff().statementTimeout())
         .ifPresent(queue::handoffStatementTimeout);
     Optional.ofNullable(properties.handoff().idleTimeout()).ifPresent(queue::handoffIdleTimeout);
+    redactor.ifAvailable(queue::errorRedactor);
     listeners.orderedStream().forEach(queue::listener);
     return ExceptionTranslation.around(WorkQueue.class, queue.build());
   }

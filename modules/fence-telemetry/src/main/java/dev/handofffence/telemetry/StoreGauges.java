@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.summingLong;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
@@ -15,6 +16,7 @@ import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -39,6 +41,7 @@ final class StoreGauges implements AutoCloseable {
   private final MultiGauge overdue;
   private final MultiGauge retrying;
   private final MultiGauge suspended;
+  private final MultiGauge failingCalls;
   private final Function<Optional<String>, String> bounded;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private boolean isUnreachable;
@@ -58,6 +61,10 @@ final class StoreGauges implements AutoCloseable {
     this.retrying =
         MultiGauge.builder(WorkMetrics.RETRYING)
             .description("Jobs waiting for a retry")
+            .register(registry);
+    this.failingCalls =
+        MultiGauge.builder(WorkMetrics.FAILING_CALLS)
+            .description("Failing completion callbacks and reconcilers")
             .register(registry);
     this.suspended =
         MultiGauge.builder(WorkMetrics.SUSPENDED)
@@ -94,12 +101,14 @@ final class StoreGauges implements AutoCloseable {
       showFailovers(operator.failovers());
       show(operator.counts());
       flow.show(operator.providers(), operator.pauses());
+      showFailingCalls(operator.failingCallCounts());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
       failovers.register(List.of(), true);
       show(List.of());
       flow.show(List.of(), List.of());
+      showFailingCalls(List.of());
       if (!isUnreachable) {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
@@ -126,6 +135,22 @@ final class StoreGauges implements AutoCloseable {
   void showFailovers(List<FailoverView> all) {
     long open = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
     failovers.register(List.of(Row.of(Tags.empty(), open)), true);
+  }
+
+  void showFailingCalls(List<FailingCall.Count> counts) {
+    failingCalls.register(
+        counts.stream()
+            .map(
+                each ->
+                    Row.of(
+                        Tags.of(
+                            "contract",
+                            each.contract(),
+                            "source",
+                            each.source().name().toLowerCase(Locale.ROOT)),
+                        each.count()))
+            .toList(),
+        true);
   }
 
   private static double oldest(List<WorkCount> counts) {

@@ -49,6 +49,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: failovers that may have lost commits and are not acknowledged. */
   public static final String FAILOVERS = "fence.failovers.unacknowledged";
 
+  static final String FAILING_CALLS = "fence.calls.failing";
+
   /** Gauge: 1 if the worker is healthy, otherwise 0. */
   public static final String HEALTHY = "fence.worker.healthy";
 

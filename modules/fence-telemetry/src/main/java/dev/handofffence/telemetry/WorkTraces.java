@@ -148,7 +148,19 @@ public final class WorkTraces implements WorkListener {
                     .setAttribute(CODE, code)
                     .setAttribute(ERROR, code)
                     .setStatus(StatusCode.ERROR));
+    event.error().ifPresent(attempt.span::recordException);
     attempt.span.end();
+  }
+
+  @Override
+  public void onCallFailed(Event event) {
+    Span span =
+        tracer
+            .spanBuilder(event.code().orElse("call") + " " + event.contract())
+            .setAttribute(MESSAGE, event.workId().toString())
+            .startSpan();
+    event.error().ifPresent(span::recordException);
+    span.setStatus(StatusCode.ERROR).end();
   }
 
   private SpanBuilder span(String operation, String contract, SpanKind kind) {

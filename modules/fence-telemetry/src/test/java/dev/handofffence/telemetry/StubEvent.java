@@ -39,4 +39,9 @@ record StubEvent(
   public Duration duration() {
     return Duration.ofMillis(200);
   }
+
+  @Override
+  public Optional<Throwable> error() {
+    return code.map(IllegalStateException::new);
+  }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
@@ -103,6 +105,8 @@ class WorkMetricsTest {
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.showFailovers(List.of());
+      store.showFailingCalls(
+          List.of(new FailingCall.Count("charge-card", ErrorSource.CALLBACK, 4)));
       store.show(
           List.of(
               new WorkCount(
@@ -129,7 +133,7 @@ class WorkMetricsTest {
   }
 
   @Test
-  void scrape_hasTheTenMeters() {
+  void scrape_hasAllMeters() {
     emitAllEvents();
     assertThat(registry.scrape())
         .contains(
@@ -137,6 +141,7 @@ class WorkMetricsTest {
             "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\"} 2.0",
             "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\"} 1.0",
             "fence_worker_healthy 1.0",
+            "fence_calls_failing{contract=\"charge-card\",source=\"callback\"} 4.0",
             "fence_worker_utilization 0.25",
             "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"} 1.0",
             "fence_attempts_total{code=\"provider_503\",contract=\"charge-card\",outcome=\"retried\"}"
@@ -171,7 +176,7 @@ class WorkMetricsTest {
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(13);
+      assertThat(named).as(file).hasSize(14);
     }
   }
 

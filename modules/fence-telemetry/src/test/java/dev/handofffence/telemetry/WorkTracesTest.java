@@ -87,6 +87,17 @@ class WorkTracesTest {
   }
 
   @Test
+  void exceptions_areRecordedOnSpans() {
+    WorkTraces traces = WorkTraces.linked(telemetry);
+    traces.onAttemptStarted(StubEvent.success());
+    traces.onAttemptFinished(StubEvent.failure("provider_503"));
+    traces.onCallFailed(StubEvent.failure("callback"));
+
+    assertThat(span("process charge-card").getEvents().toString()).contains("provider_503");
+    assertThat(span("callback charge-card").getEvents()).hasSize(1);
+  }
+
+  @Test
   void jobWithoutTraceContext_startsANewTrace() {
     run(WorkTraces.linked(telemetry), 1, "", Map.of());
     assertThat(span("process charge-card").getLinks()).isEmpty();

@@ -28,18 +28,26 @@ final class Report {
 
   void throwIfAny() {
     if (!outcomes.isEmpty()) {
-      throw new AssertionError(
-          outcomes.entrySet().stream()
-              .map(entry -> describe(entry.getKey(), entry.getValue()))
-              .collect(
-                  Collectors.joining(
-                      "\n\n",
-                      "The executor of "
-                          + contract
-                          + " is not safe with "
-                          + contract.providerSafety()
-                          + ".\n\n",
-                      "")));
+      AssertionError failure =
+          new AssertionError(
+              outcomes.entrySet().stream()
+                  .map(entry -> describe(entry.getKey(), entry.getValue()))
+                  .collect(
+                      Collectors.joining(
+                          "\n\n",
+                          "The executor of "
+                              + contract
+                              + " is not safe with "
+                              + contract.providerSafety()
+                              + ".\n\n",
+                          "")));
+      outcomes.values().stream()
+          .flatMap(seen -> seen.get(0).run().attempts().stream())
+          .flatMap(attempt -> attempt.errors().stream())
+          .distinct()
+          .limit(MAX_LISTED)
+          .forEach(failure::addSuppressed);
+      throw failure;
     }
   }
 

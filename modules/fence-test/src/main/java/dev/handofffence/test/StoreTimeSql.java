@@ -143,6 +143,7 @@ final class StoreTimeSql {
         "delete from durable.completion_event"); // includes rows created by the previous delete
     tx.execute("delete from durable.handoff");
     tx.execute("delete from durable.permit");
+    tx.execute("delete from durable.attempt_error");
     tx.execute("delete from durable.work_event");
     tx.execute("delete from durable.work");
   }

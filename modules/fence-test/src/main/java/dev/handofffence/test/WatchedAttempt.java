@@ -7,6 +7,7 @@ import dev.handofffence.WorkExit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,7 @@ final class WatchedAttempt {
   private final Run run;
   private final WorkContext<?, ?> work;
   private final CancellationSource cancellation;
+  private final List<Throwable> errors = new CopyOnWriteArrayList<>();
   private final List<String> events = new ArrayList<>();
   private final List<Call> calls = new ArrayList<>();
   private Phase phase = Phase.NONE;
@@ -111,6 +113,17 @@ final class WatchedAttempt {
     events.add(event);
   }
 
+  /** Keeps an exception for the failure report, unless it simulates a crash. */
+  void threw(Throwable error) {
+    if (!dead && !errors.contains(error)) {
+      errors.add(error);
+    }
+  }
+
+  List<Throwable> errors() {
+    return errors;
+  }
+
   List<String> events() {
     return events;
   }
@@ -158,6 +171,7 @@ final class WatchedAttempt {
       reach(Point.CALLBACK_RETURNED);
       return response;
     } catch (Exception e) {
+      threw(e);
       throw Sneaky.thrown(e);
     } finally {
       transaction = null;

@@ -51,6 +51,7 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
       attempt.reach(Point.RETURNED);
       return exit;
     } catch (Throwable e) {
+      attempt.threw(e);
       attempt.note("threw " + e.getClass().getSimpleName());
       throw e;
     } finally {

@@ -32,7 +32,12 @@ record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
         handoff.thenSend(
             (key, read) -> {
               attempt.committed();
-              return send.send(key, read);
+              try {
+                return send.send(key, read);
+              } catch (Exception e) {
+                attempt.threw(e);
+                throw e;
+              }
             });
     if (attempt.phase() != Phase.COMMITTED) {
       attempt.refused();

@@ -1,0 +1,23 @@
+package dev.handofffence;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes sensitive data from the exceptions of executors, completion callbacks, reconcilers and
+ * listeners before they are logged, stored or passed to a {@link WorkListener}. Implementations
+ * must be thread-safe.
+ *
+ * @see WorkQueue.Builder#errorRedactor
+ */
+@FunctionalInterface
+public interface ErrorRedactor {
+
+  /**
+   * Returns the message to show for an exception. Also called for each cause and suppressed
+   * exception. If this method throws, all messages are omitted.
+   *
+   * @param error the original exception
+   * @return the message, or null to omit it
+   */
+  @Nullable String redact(Throwable error);
+}

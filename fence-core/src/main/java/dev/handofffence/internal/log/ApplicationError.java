@@ -1,0 +1,70 @@
+package dev.handofffence.internal.log;
+
+import dev.handofffence.ErrorRedactor;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * An exception of application code after redaction.
+ *
+ * @param throwable the exception for the log and for listeners
+ * @param summary the class, problem code and SQLSTATE, which no redactor removes
+ * @param message at most 1,000 characters
+ * @param stackTrace at most 16,000 characters
+ */
+public record ApplicationError(
+    Throwable throwable, String exceptionClass, String summary, String message, String stackTrace) {
+
+  private static final int MAX_MESSAGE = 1_000;
+  private static final int MAX_TRACE = 16_000;
+
+  /** Limits each exception of a chain, so that the root cause is not cut off. */
+  private static final int MAX_LINES = 30;
+
+  private static final Pattern NEXT_EXCEPTION =
+      Pattern.compile("\\R(?=\\t*(Caused by|Suppressed): )");
+
+  /** Redacts an exception. Tolerates a failing redactor and exceptions whose own methods throw. */
+  public static ApplicationError of(Throwable error, ErrorRedactor redactor) {
+    for (ErrorRedactor each : List.<ErrorRedactor>of(redactor, any -> null)) {
+      try {
+        return describe(error, RedactedException.of(error, each));
+      } catch (Throwable e) {
+        // Fall back to less detail. This failure could quote the unredacted message.
+      }
+    }
+    return describe(error, new RedactedException(error, null));
+  }
+
+  private static ApplicationError describe(Throwable original, Throwable shown) {
+    String message = shown instanceof RedactedException copy ? copy.text() : shown.getMessage();
+    StringWriter trace = new StringWriter();
+    shown.printStackTrace(new PrintWriter(trace));
+    String shortened =
+        NEXT_EXCEPTION
+            .splitAsStream(trace.toString())
+            .flatMap(part -> part.lines().limit(MAX_LINES))
+            .map(line -> storable(line, MAX_MESSAGE))
+            .collect(Collectors.joining("\n"));
+    return new ApplicationError(
+        shown,
+        original.getClass().getName(),
+        Failures.describe(original),
+        storable(Objects.requireNonNullElse(message, ""), MAX_MESSAGE),
+        storable(shortened, MAX_TRACE));
+  }
+
+  /** Replaces control characters: PostgreSQL rejects NUL, and terminals interpret the others. */
+  private static String storable(String text, int max) {
+    StringBuilder result = new StringBuilder();
+    text.codePoints()
+        .limit(max)
+        .map(c -> Character.isISOControl(c) && c != '\n' && c != '\t' ? ' ' : c)
+        .forEach(result::appendCodePoint);
+    return result.toString();
+  }
+}

@@ -1,0 +1,67 @@
+package dev.handofffence.internal.log;
+
+import dev.handofffence.ErrorRedactor;
+import java.util.IdentityHashMap;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A copy of an exception chain with other messages. Each message starts with the original class.
+ */
+final class RedactedException extends RuntimeException {
+
+  private static final long serialVersionUID = 1;
+
+  /** Bounds the copy of a cyclic or very long chain. */
+  private static final int MAX_EXCEPTIONS = 100;
+
+  private final @Nullable String text;
+
+  RedactedException(Throwable original, @Nullable String text) {
+    super(original.getClass().getName() + (text == null ? "" : ": " + text));
+    this.text = text;
+    setStackTrace(new StackTraceElement[0]);
+  }
+
+  /** Returns the exception itself if the redactor changes no message, and otherwise a copy. */
+  static Throwable of(Throwable error, ErrorRedactor redactor) {
+    IdentityHashMap<Throwable, RedactedException> copies = new IdentityHashMap<>();
+    Throwable copy = copy(error, redactor, copies);
+    boolean isUnchanged =
+        copies.size() < MAX_EXCEPTIONS
+            && copies.entrySet().stream()
+                .allMatch(each -> Objects.equals(each.getKey().getMessage(), each.getValue().text));
+    return isUnchanged ? error : copy;
+  }
+
+  private static Throwable copy(
+      Throwable error,
+      ErrorRedactor redactor,
+      IdentityHashMap<Throwable, RedactedException> copies) {
+    RedactedException copy = new RedactedException(error, redactor.redact(error));
+    copy.setStackTrace(error.getStackTrace());
+    copies.put(error, copy);
+    Predicate<Throwable> isNew =
+        next -> copies.size() < MAX_EXCEPTIONS && !copies.containsKey(next);
+    Stream.ofNullable(error.getCause())
+        .filter(isNew)
+        .forEach(cause -> copy.initCause(copy(cause, redactor, copies)));
+    Stream.of(error.getSuppressed())
+        .filter(isNew)
+        .forEach(other -> copy.addSuppressed(copy(other, redactor, copies)));
+    return copy;
+  }
+
+  @Nullable String text() {
+    return text;
+  }
+
+  /** Prints like the original. */
+  @Override
+  @SuppressWarnings("OverrideThrowableToString")
+  public String toString() {
+    return String.valueOf(getMessage());
+  }
+}

@@ -1,0 +1,149 @@
+package dev.handofffence.internal.operator;
+
+import java.util.stream.Collectors;
+import java.util.Collection;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+
+/**
+ * Lists and retries the failing completion callbacks and reconcilers of the given scope batches.
+ */
+record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> scopes) {
+
+  List<FailingCall.Count> counts() {
+    Map<List<Object>, FailingCall.Count> counts = new LinkedHashMap<>();
+    for (Long[] batch : scopes) {
+      for (Row row :
+          query(
+              SearchSql.PREAMBLE,
+              FailingCallSql.COUNTS,
+              new Binds().set(SearchSql.SCOPE_KEYS, batch))) {
+        FailingCall.Count count = FailingCallSql.readCount(row);
+        counts.merge(
+            List.of(count.contract(), count.source()),
+            count,
+            (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()));
+      }
+    }
+    return counts.values().stream()
+        .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
+        .toList();
+  }
+
+  List<FailingCall> list(WorkFilter filter, int limit) {
+    return scopes.stream()
+        .flatMap(batch -> byScope(search(filter, batch).first(limit)).stream())
+        .flatMap(jobs -> callsOf(jobs).stream())
+        .sorted(
+            Comparator.comparing((FailingCall call) -> call.work().workId().toString()).reversed())
+        .limit(limit)
+        .toList();
+  }
+
+  CommandResult retry(
+      WorkFilter filter, AuditInfo audit, boolean dryRun, Consumer<CommandResult> progress) {
+    CommandResult sum = CommandResult.of(0, Map.of());
+    for (Long[] batch : scopes) {
+      Search search = search(filter, batch);
+      for (Search.Page page = search.next(); page != null; page = search.next()) {
+        for (List<WorkView> jobs : byScope(page.jobs())) {
+          List<UUID> ids = callsOf(jobs).stream().map(call -> call.work().workId()).toList();
+          Command command = new Command(CommandKind.RETRY_CALL, jobs.get(0).scope(), audit, "");
+          sum =
+              sum.plus(
+                  dryRun
+                      ? CommandResult.of(ids.size(), Map.of())
+                      : OwnTransaction.run(
+                          dataSource, "Retrying calls", tx -> retry(tx, command, ids)));
+          progress.accept(sum);
+        }
+      }
+    }
+    return sum;
+  }
+
+  private CommandResult retry(Connection tx, Command command, List<UUID> ids) throws SQLException {
+    CommandState state =
+        CommandState.of(
+            new RoundTrip()
+                .add(CommandSql.BEGIN.then(CommandSql.READ), command.binds(ids))
+                .send(tx, null),
+            store);
+    List<UUID> remaining =
+        ids.stream().filter(id -> !state.previous().containsKey(command.idFor(id))).toList();
+    long repeated =
+        state.previous().values().stream()
+            .filter(row -> command.hasFingerprint(row.get(OPERATOR_COMMAND.FINGERPRINT)))
+            .count();
+    List<UUID> changed =
+        new RoundTrip()
+            .add(Script.of(FailingCallSql.RETRY), command.binds(remaining))
+            .send(tx, null)
+            .of(FailingCallSql.RETRY)
+            .map(row -> row.get(DISPATCH.WORK_ID));
+    new RoundTrip()
+        .add(CommandSql.RECORD, command.binds(changed).set(CommandSql.AFFECTED, 1L))
+        .send(tx, null);
+    Map<Problem, Long> refused = new EnumMap<>(Problem.class);
+    refused.put(Problem.IDEMPOTENCY_CONFLICT, state.previous().size() - repeated);
+    refused.put(Problem.COMMAND_IN_PROGRESS, (long) remaining.size() - changed.size());
+    refused.values().removeIf(count -> count == 0);
+    return CommandResult.of(repeated + changed.size(), refused);
+  }
+
+  private static Collection<List<WorkView>> byScope(List<WorkView> jobs) { return jobs.stream().collect(Collectors.groupingBy(WorkView::scope)).values(); }
+
+private Search search(WorkFilter filter, Long[] batch) {
+    boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
+    SearchSql.Source failing = SearchSql.Source.FAILING_CALL;
+    return new Search(
+        dataSource, filter, batch, isNamed ? Search.source(filter, failing) : failing);
+  }
+
+  /** Returns the failing calls among jobs of one scope. */
+  private List<FailingCall> callsOf(List<WorkView> jobs) {
+    Binds binds =
+        CommandSql.TARGETS.bind(
+            CommandPreambleSql.scope(jobs.get(0).scope()),
+            jobs.stream().map(work -> new CommandSql.Target("", work.workId())).toList());
+    return query(CommandPreambleSql.PREAMBLE, FailingCallSql.CALLS, binds)
+        .map(row -> FailingCallSql.readCall(jobs.get(CommandSql.TARGETS.indexOf(row)), row));
+  }
+
+  private Rows query(Statement preamble, Statement query, Binds binds) {
+    return AutocommitConnection.withAnyIsolation(
+        dataSource,
+        "Reading failing calls",
+        connection ->
+            new RoundTrip()
+                .add(Script.of(preamble, query), binds)
+                .send(connection, null)
+                .of(query));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.handofffence.internal.store;
+
+import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
+import static dev.handofffence.generated.Tables.WORK;
+import static org.jooq.impl.DSL.excluded;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.select;
+
+import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.ErrorSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jooq.Field;
+
+/** Stores the exceptions of application code. */
+public final class ErrorSql {
+
+  /** Later errors of a job and source overwrite the last row. */
+  private static final int MAX_ROWS = 25;
+
+  /** An error to store. See the comments on {@code durable.attempt_error}. */
+  public record Entry(
+      long scopeKey, UUID workId, ErrorSource source, int number, ApplicationError error) {}
+
+  private static final ArrayColumn<Entry, Long> SCOPE_KEY =
+      given(ATTEMPT_ERROR.SCOPE_KEY, Entry::scopeKey);
+  private static final ArrayColumn<Entry, UUID> WORK_ID =
+      given(ATTEMPT_ERROR.WORK_ID, Entry::workId);
+  private static final ArrayTable<Entry> ENTRIES =
+      new ArrayTable<>(
+          List.of(
+              SCOPE_KEY,
+              WORK_ID,
+              given(ATTEMPT_ERROR.SOURCE, entry -> entry.source.name().toLowerCase(Locale.ROOT)),
+              given(ATTEMPT_ERROR.NUMBER, Entry::number),
+              given(ATTEMPT_ERROR.SLOT, entry -> Math.min(entry.number, MAX_ROWS)),
+              given(ATTEMPT_ERROR.EXCEPTION_CLASS, entry -> entry.error.exceptionClass()),
+              given(ATTEMPT_ERROR.MESSAGE, entry -> entry.error.message()),
+              given(ATTEMPT_ERROR.STACK_TRACE, entry -> entry.error.stackTrace())));
+
+  private static final Script INSERT = Script.of(upsert());
+
+  private ErrorSql() {}
+
+  /**
+   * Appends the errors, if any, to a round trip that has made their scopes visible. Skips purged
+   * jobs.
+   */
+  public static RoundTrip append(RoundTrip roundTrip, StoreIdentity store, List<Entry> errors) {
+    return errors.isEmpty()
+        ? roundTrip
+        : roundTrip.add(INSERT, ENTRIES.bind(StoreSql.bind(new Binds(), store), errors));
+  }
+
+  private static Statement upsert() {
+    List<Field<?>> columns = ENTRIES.columns().stream().<Field<?>>map(ArrayColumn::field).toList();
+    Field<Boolean> hasPayload =
+        field(
+            select(field(WORK.PAYLOAD.isNotNull()))
+                .from(WORK)
+                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY.field()))
+                .and(WORK.WORK_ID.eq(WORK_ID.field())));
+    return Statement.of(
+        insertInto(ATTEMPT_ERROR)
+            .columns(columns.stream().map(each -> ATTEMPT_ERROR.field(each.getName())).toList())
+            .select(
+                select(columns)
+                    .from(ENTRIES.table())
+                    .where(hasPayload)
+                    .and(StoreSql.epochNo().isNotNull()))
+            .onConflict(
+                ATTEMPT_ERROR.SCOPE_KEY,
+                ATTEMPT_ERROR.WORK_ID,
+                ATTEMPT_ERROR.SOURCE,
+                ATTEMPT_ERROR.SLOT)
+            .doUpdate()
+            .set(ATTEMPT_ERROR.RECORDED_AT, excluded(ATTEMPT_ERROR.RECORDED_AT))
+            .set(ATTEMPT_ERROR.NUMBER, excluded(ATTEMPT_ERROR.NUMBER))
+            .set(ATTEMPT_ERROR.EXCEPTION_CLASS, excluded(ATTEMPT_ERROR.EXCEPTION_CLASS))
+            .set(ATTEMPT_ERROR.MESSAGE, excluded(ATTEMPT_ERROR.MESSAGE))
+            .set(ATTEMPT_ERROR.STACK_TRACE, excluded(ATTEMPT_ERROR.STACK_TRACE)));
+  }
+
+  private static <T> ArrayColumn<Entry, T> given(Field<T> column, Function<Entry, T> value) {
+    return ArrayColumn.of("error", column.getName(), column.getDataType(), value);
+  }
+}

@@ -1,0 +1,137 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.internal.worker.CompletionEvent.Backlog;
+import dev.handofffence.internal.worker.CompletionEvent.Quota;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which completion events to claim and when their callbacks start. One contract cannot use
+ * all slots, and one scope cannot use all of its contract's, so blocked callbacks do not delay the
+ * others. Thread-safe.
+ */
+final class CompletionScheduler {
+
+  private static final int MAX_BATCH = 100;
+
+  /** A claim fetches as many events as are expected to start within this time. */
+  private static final long PREFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The shortest backoff. After this time, another worker can claim the event. */
+  private static final long CLAIM_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final int slots;
+  private final int perContract;
+  private final int perScope;
+
+  /** The backlogs that may have due events, in round-robin order. */
+  private final Set<Backlog> due = new LinkedHashSet<>();
+
+  private final List<CompletionEvent> waiting = new ArrayList<>();
+  private final List<Backlog> running = new ArrayList<>();
+
+  /** The moving average of the callback duration by contract. */
+  private final Map<String, Long> meanNanos = new HashMap<>();
+
+  CompletionScheduler(int slots, boolean hasSeveralContracts) {
+    this.slots = slots;
+    this.perContract = hasSeveralContracts ? share(slots) : slots;
+    this.perScope = share(perContract);
+  }
+
+  private static int share(int slots) {
+    return Math.max(1, slots * 3 / 4);
+  }
+
+  synchronized void markDue(Backlog backlog) {
+    due.add(backlog);
+  }
+
+  /** Removes the backlogs that could start a callback now, and returns their quotas. */
+  synchronized List<Quota> nextClaim() {
+    List<Quota> quotas = new ArrayList<>();
+    List<Backlog> planned = new ArrayList<>(running);
+    int left = MAX_BATCH;
+    for (Iterator<Backlog> each = due.iterator();
+        each.hasNext() && left > 0 && planned.size() < slots; ) {
+      Backlog backlog = each.next();
+      int free = free(backlog, planned);
+      if (free > 0) {
+        long depth =
+            PREFETCH_NANOS / (1 + meanNanos.getOrDefault(backlog.contract(), PREFETCH_NANOS));
+        int limit = (int) Math.min(left, Math.max(1, depth * free / due.size()));
+        quotas.add(new Quota(backlog, limit));
+        left -= limit;
+        if (quotas.size() >= depth) {
+          planned.add(backlog);
+        }
+      }
+    }
+    quotas.forEach(quota -> due.remove(quota.backlog()));
+    return quotas;
+  }
+
+  /** Queues claimed events. A backlog that filled its quota may have more. */
+  synchronized void claimed(List<Quota> quotas, List<CompletionEvent> events) {
+    waiting.addAll(events);
+    for (Quota quota : quotas) {
+      if (events.stream().filter(event -> event.backlog().equals(quota.backlog())).count()
+          == quota.limit()) {
+        due.add(quota.backlog());
+      }
+    }
+  }
+
+  /** Assigns a slot to the first event that can start, if any. */
+  synchronized @Nullable CompletionEvent start() {
+    for (Iterator<CompletionEvent> each = waiting.iterator(); each.hasNext(); ) {
+      CompletionEvent event = each.next();
+      if (System.nanoTime() - event.claimedAt() > CLAIM_NANOS) {
+        each.remove();
+        due.add(event.backlog());
+      } else if (free(event.backlog(), running) > 0) {
+        each.remove();
+        running.add(event.backlog());
+        return event;
+      }
+    }
+    return null;
+  }
+
+  synchronized void finished(Backlog backlog, long elapsedNanos) {
+    running.remove(backlog);
+    meanNanos.merge(backlog.contract(), elapsedNanos, (mean, last) -> (3 * mean + last) / 4);
+  }
+
+  synchronized boolean hasClaims() {
+    return !running.isEmpty() || !waiting.isEmpty();
+  }
+
+  synchronized boolean isEmpty() {
+    return due.isEmpty() && !hasClaims();
+  }
+
+  synchronized void dropWaiting() {
+    waiting.clear();
+  }
+
+  private int free(Backlog backlog, List<Backlog> occupied) {
+    int ofContract = 0;
+    int ofScope = 0;
+    for (Backlog other : occupied) {
+      if (other.contract().equals(backlog.contract())) {
+        ofContract++;
+        ofScope += other.scopeKey() == backlog.scopeKey() ? 1 : 0;
+      }
+    }
+    return Math.min(
+        slots - occupied.size(), Math.min(perContract - ofContract, perScope - ofScope));
+  }
+}

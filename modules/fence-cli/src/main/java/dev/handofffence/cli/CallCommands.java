@@ -1,0 +1,64 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "calls",
+    description = "Lists and retries failing completion callbacks and reconcilers.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {CallCommands.ListCalls.class, CallCommands.Retry.class})
+final class CallCommands {
+
+  private CallCommands() {}
+
+  @Command(
+      name = "list",
+      description = "Lists failing callbacks and reconcilers, newest job first.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class ListCalls extends StoreCommand {
+    private static final int MAX_CALLS = 100;
+
+    @Mixin private FilterOptions filters;
+
+    @Override
+    public Integer call() {
+      WorkOperator operator = operator();
+      List<FailingCall> calls = operator.failingCalls(filters.filter(operator), MAX_CALLS + 1);
+      Rows rows = Rows.of("key", "scope", "contract", "source", "calls", "due", "exception");
+      calls.stream()
+          .limit(MAX_CALLS)
+          .forEach(
+              call ->
+                  rows.add(
+                      call.work().key(),
+                      call.work().scope(),
+                      call.work().contractName(),
+                      call.source(),
+                      call.calls(),
+                      call.dueAt(),
+                      call.exceptionClass()));
+      rows.print(out(), asJson);
+      if (calls.isEmpty()) {
+        err().println("No matching callback or reconciler is failing.");
+      } else if (calls.size() > MAX_CALLS) {
+        err().println("Showing the first " + MAX_CALLS + ". Add a filter to see others.");
+      }
+      return Exit.OK;
+    }
+  }
+
+  @Command(name = "retry", description = "Makes failing callbacks and reconcilers due immediately.")
+  static final class Retry extends FilteredCommand {
+    @Override
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.retryCalls(filter, audit);
+    }
+  }
+}
