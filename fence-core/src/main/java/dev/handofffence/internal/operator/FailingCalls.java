@@ -1,7 +1,5 @@
 package dev.handofffence.internal.operator;
 
-import java.util.stream.Collectors;
-import java.util.Collection;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 
@@ -22,6 +20,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
 /**
@@ -117,9 +117,11 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
     return CommandResult.of(repeated + changed.size(), refused);
   }
 
-  private static Collection<List<WorkView>> byScope(List<WorkView> jobs) { return jobs.stream().collect(Collectors.groupingBy(WorkView::scope)).values(); }
+  private static Collection<List<WorkView>> byScope(List<WorkView> jobs) {
+    return jobs.stream().collect(Collectors.groupingBy(WorkView::scope)).values();
+  }
 
-private Search search(WorkFilter filter, Long[] batch) {
+  private Search search(WorkFilter filter, Long[] batch) {
     boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
     SearchSql.Source failing = SearchSql.Source.FAILING_CALL;
     return new Search(
