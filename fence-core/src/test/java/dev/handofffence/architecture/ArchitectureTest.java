@@ -24,6 +24,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -77,6 +78,7 @@ class ArchitectureTest {
           WorkStore.class,
           WorkOperator.class,
           WorkFilter.class,
+          WorkRevision.class,
           AuditInfo.class);
 
   @ArchTest
