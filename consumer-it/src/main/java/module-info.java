@@ -12,6 +12,10 @@ module dev.handofffence.shop {
   opens dev.handofffence.shop to
       com.fasterxml.jackson.databind;
 
+  // jOOQ instantiates records by reflection.
+  opens dev.handofffence.shop.db.tables.records to
+      org.jooq;
+
   // Flyway can read migrations only from an unconditionally open package.
   opens db.migration;
 }
