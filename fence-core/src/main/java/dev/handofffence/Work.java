@@ -35,7 +35,8 @@ public interface Work<P, R> {
   /**
    * {@return the payload, converted to the contract's current version}
    *
-   * @throws FenceException DUR426 if the job {@linkplain #isPurged was purged}
+   * @throws FenceException DUR426 if the job {@linkplain #isPurged was purged}, or DUR109 if the
+   *     contract cannot decode the payload
    */
   P payload();
 
@@ -50,7 +51,11 @@ public interface Work<P, R> {
   /** {@return the job's state when this snapshot was read} */
   WorkState state();
 
-  /** {@return the provider's result, or empty unless the job succeeded with a result} */
+  /**
+   * {@return the provider's result, or empty unless the job succeeded with a result}
+   *
+   * @throws FenceException DUR109 if the contract cannot decode the result
+   */
   Optional<R> result();
 
   /**

@@ -129,8 +129,8 @@ public final class WorkContract<P, R> {
   /**
    * Creates a request to enqueue a job.
    *
-   * @param key the idempotency key, unique per scope and contract name; 1 to 200 characters from
-   *     {@code A-Z a-z 0-9 . _ : -}
+   * @param key the idempotency key, unique per scope and contract name; 1 to 200 printable
+   *     characters, compared exactly
    * @param payload the job's input
    * @return a request with default options
    * @throws FenceException DUR100 if the key is invalid

@@ -144,7 +144,7 @@ public interface WorkQueue {
    * @param key the job's key
    * @return the job, which may be {@linkplain Work#isPurged purged}, or empty if it does not exist
    *     or its key has expired
-   * @throws FenceException DUR109 if the contract cannot decode the job
+   * @throws FenceException DUR100 if the key is invalid
    */
   <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key);
 
@@ -175,7 +175,7 @@ public interface WorkQueue {
    * @param contract the job's contract
    * @param key the job's key
    * @return the job after the request, or empty if it was not found
-   * @throws FenceException DUR109 if the contract cannot decode the job
+   * @throws FenceException DUR100 if the key is invalid
    */
   <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key);
 

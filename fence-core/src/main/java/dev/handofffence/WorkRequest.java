@@ -51,7 +51,7 @@ public final class WorkRequest<P, R> {
   WorkRequest(WorkContract<P, R> contract, String key, P payload) {
     this(
         contract,
-        Identifiers.check("key", key),
+        Identifiers.key(key),
         Objects.requireNonNull(payload, "payload"),
         new Options(
             Duration.ZERO,

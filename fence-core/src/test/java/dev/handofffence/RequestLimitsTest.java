@@ -80,7 +80,6 @@ class RequestLimitsTest {
     for (ThrowingCallable call :
         List.<ThrowingCallable>of(
             () -> WorkFilter.all().withScope(value),
-            () -> SEND.request(value, "x"),
             () -> SEND.request("k1", "x").header(value, "x"),
             () -> contract(value))) {
       assertInvalid(call, "of " + value.length() + " characters");
@@ -93,7 +92,13 @@ class RequestLimitsTest {
     assertThat(SEND.request(longest, "x").key()).isEqualTo(longest);
     assertInvalid(() -> WorkFilter.all().withScope(longest + "x"), "201 characters");
     assertInvalid(() -> contract(longest + "x"), "201 characters");
-    assertInvalid(() -> SEND.request(longest + "x", "x"), "201 characters");
+    assertInvalid(() -> SEND.request(longest + "x", "x"), "was 201");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"new\nline", "nul\0", "esc\033", "cut\ud83d"})
+  void unprintableKey_isRejectedWithThePosition(String key) {
+    assertInvalid(() -> SEND.request(key, "x"), "index 3");
   }
 
   @Test

@@ -112,7 +112,7 @@ class VersionsTest {
     run(oldWorker);
     assertThat(application.queue().find(version2, name).orElseThrow().state())
         .isEqualTo(WorkState.READY);
-    assertThatThrownBy(() -> application.queue().find(version1, name))
+    assertThatThrownBy(() -> application.queue().find(version1, name).orElseThrow().payload())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR109");
     run(newWorker);

@@ -81,7 +81,7 @@ public final class WorkFilter {
    *
    * @param key the idempotency key
    * @return a filter with only this condition
-   * @throws FenceException DUR100 if the key is not a valid identifier
+   * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
   public static WorkFilter byKey(String key) {
     return all().withKey(key);
@@ -112,10 +112,10 @@ public final class WorkFilter {
    *
    * @param key the idempotency key
    * @return a copy with this condition
-   * @throws FenceException DUR100 if the key is not a valid identifier
+   * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
   public WorkFilter withKey(String key) {
-    Identifiers.check("key", key);
+    Identifiers.key(key);
     return new WorkFilter(
         key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }

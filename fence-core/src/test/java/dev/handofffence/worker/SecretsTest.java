@@ -194,7 +194,7 @@ class SecretsTest {
     String long201 = MARKER + "x".repeat(200);
     assertSilent(() -> WorkFilter.all().withScope(long201));
     assertSilent(() -> AuditInfo.reason("test").commandId("hush hush"));
-    assertSilent(() -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush/hush", "x"));
+    assertSilent(() -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
     assertSilent(() -> AuditInfo.reason("hush").actor(long201));
     assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertSilent(() -> WorkFilter.byKey("hush/hush"));

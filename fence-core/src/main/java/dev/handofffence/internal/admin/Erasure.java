@@ -35,7 +35,7 @@ final class Erasure {
   boolean ofWork(String contract, String key) {
     binds
         .set(RetentionSql.CONTRACT, Identifiers.check("contract", contract))
-        .set(RetentionSql.KEY, Identifiers.check("key", key));
+        .set(RetentionSql.KEY, Identifiers.key(key));
     return call(RetentionSql.ERASE_WORK, ERASED_WORK.REFUSAL).isPresent();
   }
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -13,10 +14,13 @@ import com.fasterxml.jackson.databind.cfg.MutableCoercionConfig;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.LogicalType;
-import dev.handofffence.PayloadCodec;
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.math.BigDecimal;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Reads and writes canonical JSON with Jackson 2.
@@ -24,7 +28,7 @@ import java.math.BigDecimal;
  * <p>Payload fingerprints are persisted, so equal values must produce equal bytes on every JVM.
  * Keep this class consistent with {@link Jackson3Codec}; {@code JsonCodecTest} checks both.
  */
-final class Jackson2Codec<T> implements PayloadCodec<T> {
+final class Jackson2Codec<T> implements JsonCodec<T> {
 
   /** The maximum nesting depth. This is Jackson 2's default; Jackson 3 defaults to 500. */
   static final int MAX_DEPTH = 1000;
@@ -100,8 +104,21 @@ final class Jackson2Codec<T> implements PayloadCodec<T> {
   }
 
   @Override
-  public String format() {
-    return PayloadCodecs.JSON;
+  public void makeAccessible(Field field) {
+    ClassUtil.checkAndFixAccess(field, true);
+  }
+
+  @Override
+  public String path(Exception failure) {
+    return failure instanceof JsonMappingException e
+        ? e.getPath().stream()
+            .map(
+                at ->
+                    at.getFieldName() == null || at.getFrom() instanceof Map
+                        ? "[]"
+                        : "." + at.getFieldName())
+            .collect(Collectors.joining())
+        : "";
   }
 
   @Override

@@ -9,11 +9,15 @@ import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import java.io.IOException;
 import java.io.Serial;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,13 +33,30 @@ final class Jackson2Values extends BeanDeserializerModifier {
 
   private final transient Function<Object, String> json;
 
+  /** Maps each builder class to the class that it builds. */
+  private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
+
   Jackson2Values(Function<Object, String> json) {
     this.json = json;
   }
 
   @Override
+  public BeanDeserializerBuilder updateBuilder(
+      DeserializationConfig config, BeanDescription description, BeanDeserializerBuilder builder) {
+    if (builder.getBuildMethod() != null) {
+      builtTypes.put(description.getBeanClass(), builder.getBuildMethod().getRawReturnType());
+    }
+    return builder;
+  }
+
+  @Override
   public JsonDeserializer<?> modifyDeserializer(
       DeserializationConfig config, BeanDescription description, JsonDeserializer<?> deserializer) {
+    if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
+      Class<?> built =
+          builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
+      return new Jackson2Beans(deserializer, built);
+    }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
         ? exact(description, deserializer)

@@ -1,11 +1,14 @@
 package dev.handofffence.internal.codec;
 
-import dev.handofffence.PayloadCodec;
+import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.time.Month;
 import java.time.Year;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamWriteConstraints;
@@ -23,9 +26,10 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.LogicalType;
+import tools.jackson.databind.util.ClassUtil;
 
 /** Reads and writes canonical JSON with Jackson 3, in the same format as {@link Jackson2Codec}. */
-final class Jackson3Codec<T> implements PayloadCodec<T> {
+final class Jackson3Codec<T> implements JsonCodec<T> {
 
   private final Class<T> type;
   private final JsonMapper mapper = mapper();
@@ -98,8 +102,21 @@ final class Jackson3Codec<T> implements PayloadCodec<T> {
   }
 
   @Override
-  public String format() {
-    return PayloadCodecs.JSON;
+  public void makeAccessible(Field field) {
+    ClassUtil.checkAndFixAccess(field, true);
+  }
+
+  @Override
+  public String path(Exception failure) {
+    return failure instanceof JacksonException e
+        ? e.getPath().stream()
+            .map(
+                at ->
+                    at.getPropertyName() == null || at.from() instanceof Map
+                        ? "[]"
+                        : "." + at.getPropertyName())
+            .collect(Collectors.joining())
+        : "";
   }
 
   @Override

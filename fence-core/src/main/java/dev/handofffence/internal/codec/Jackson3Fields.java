@@ -22,12 +22,16 @@ final class Jackson3Fields extends JacksonAnnotationIntrospector {
   @Override
   public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated annotated) {
     JsonInclude.Value declared = super.findPropertyInclusion(config, annotated);
-    return annotated instanceof AnnotatedMember member && isOptional(member)
+    if (!(annotated instanceof AnnotatedMember member)) {
+      return declared;
+    }
+    // An omitted required property could not be read back.
+    return isOptional(member)
         ? JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS).withOverrides(declared)
-        : declared;
+        : declared.withValueInclusion(Include.ALWAYS);
   }
 
-  private static boolean isOptional(AnnotatedMember member) {
+  static boolean isOptional(AnnotatedMember member) {
     return OptionalFields.isOptional(
         member.getRawType(),
         member instanceof AnnotatedParameter parameter

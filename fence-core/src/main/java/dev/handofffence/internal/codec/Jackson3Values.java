@@ -2,6 +2,8 @@ package dev.handofffence.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import java.io.Serial;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -12,7 +14,9 @@ import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.BeanDeserializerBuilder;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.type.LogicalType;
 
@@ -28,8 +32,22 @@ final class Jackson3Values extends ValueDeserializerModifier {
 
   private final transient Function<Object, String> json;
 
+  /** Maps each builder class to the class that it builds. */
+  private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
+
   Jackson3Values(Function<Object, String> json) {
     this.json = json;
+  }
+
+  @Override
+  public BeanDeserializerBuilder updateBuilder(
+      DeserializationConfig config,
+      BeanDescription.Supplier description,
+      BeanDeserializerBuilder builder) {
+    if (builder.getBuildMethod() != null) {
+      builtTypes.put(description.getBeanClass(), builder.getBuildMethod().getRawReturnType());
+    }
+    return builder;
   }
 
   @Override
@@ -37,6 +55,11 @@ final class Jackson3Values extends ValueDeserializerModifier {
       DeserializationConfig config,
       BeanDescription.Supplier description,
       ValueDeserializer<?> deserializer) {
+    if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
+      Class<?> built =
+          builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
+      return new Jackson3Beans(deserializer, built);
+    }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
         ? exact(description, deserializer)

@@ -14,7 +14,8 @@ public final class PayloadCodecs {
   /** The format name for {@code Void} results. */
   public static final String NONE = "none";
 
-  static final String JSON = "json";
+  /** The format name for JSON. */
+  public static final String JSON = "json";
 
   private PayloadCodecs() {}
 
@@ -56,10 +57,9 @@ public final class PayloadCodecs {
    * Returns a canonical JSON codec, using Jackson 3 if available and Jackson 2 otherwise. Both
    * produce the same bytes.
    *
-   * <p>If a record changes while jobs are queued, unknown fields are ignored, missing fields are
+   * <p>If a class changes while jobs are queued, unknown fields are ignored, missing fields are
    * rejected unless they are {@link OptionalFields}, and values are never coerced to another type.
-   * For other classes, these rules apply to constructor parameters; missing setter properties keep
-   * their initial values.
+   * Encoding rejects a value that would not be read back unchanged.
    *
    * @throws IllegalStateException if Jackson is not available
    */
@@ -68,9 +68,9 @@ public final class PayloadCodecs {
     if (type == Void.class) {
       return (PayloadCodec<T>) none();
     } else if (isPresent("tools.jackson.databind.json.JsonMapper")) {
-      return new Jackson3Codec<>(type);
+      return new VerifyingCodec<>(type, new Jackson3Codec<>(type));
     } else if (isPresent("com.fasterxml.jackson.databind.json.JsonMapper")) {
-      return new Jackson2Codec<>(type);
+      return new VerifyingCodec<>(type, new Jackson2Codec<>(type));
     }
     throw new IllegalStateException(
         "JSON payloads require Jackson. Add tools.jackson.core:jackson-databind or"

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.queue;
 
 import dev.handofffence.EnqueueResult;
+import dev.handofffence.FenceException;
 import dev.handofffence.OperationResult;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
@@ -10,6 +11,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -82,9 +84,18 @@ final class Enqueuer {
   private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
       throws SQLException {
     var results = new EnqueueCall(store, sql, jobs).run(transaction);
-    return jobs.stream()
-        .<EnqueueResult>map(job -> Objects.requireNonNull(results.get(job.id())).orElseThrow())
-        .toList();
+    List<EnqueueResult> enqueued = new ArrayList<>(jobs.size());
+    for (NewWork job : jobs) {
+      OperationResult<Enqueued> result = Objects.requireNonNull(results.get(job.id()));
+      if (jobs.size() > 1 && result instanceof OperationResult.Failure<Enqueued> rejection) {
+        // The key is application data, so the message identifies the request by its index.
+        throw new FenceException(
+            rejection.problem(),
+            "requests[%d] for contract %s".formatted(enqueued.size(), job.contract().name()));
+      }
+      enqueued.add(result.orElseThrow());
+    }
+    return enqueued;
   }
 
   private OperationResult<Enqueued> sendSingle(NewWork job) {

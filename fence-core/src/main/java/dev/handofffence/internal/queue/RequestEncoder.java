@@ -42,7 +42,9 @@ final class RequestEncoder {
             "payload must not exceed maxPayloadBytes (%d), but was %d bytes"
                 .formatted(maxPayloadBytes, payload.length));
       }
-      byte[] fingerprint = Fingerprint.of(request.contract().name(), payload);
+      byte[] fingerprint =
+          Fingerprint.of(
+              request.contract().name(), request.contract().payloadCodec().format(), payload);
       UUID providerKey =
           ProviderKey.of(storeId, scope, request.contract().name(), request.key(), fingerprint);
       jobs.add(
@@ -71,6 +73,8 @@ final class RequestEncoder {
   private static <P> byte[] payload(WorkRequest<P, ?> request) {
     try {
       return request.contract().payloadCodec().encode(request.payload());
+    } catch (FenceException e) {
+      throw e;
     } catch (Exception e) {
       throw new FenceException(
           Problem.INVALID_REQUEST, "the payload codec of " + request.contract() + " failed", e);

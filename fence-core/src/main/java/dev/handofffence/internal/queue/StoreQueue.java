@@ -128,6 +128,7 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public <P, R> Optional<Work<P, R>> find(WorkContract<P, R> contract, String key) {
+    Identifiers.key(key);
     return transactions.read("Finding a job", connection -> find(connection, contract, key));
   }
 
@@ -158,6 +159,7 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key) {
+    Identifiers.key(key);
     return transactions.write(
         "Canceling a job",
         scope,

@@ -2,6 +2,8 @@ package dev.handofffence.internal.store;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.validation.Arguments;
+import java.util.Objects;
 
 /** Validates identifiers chosen by the application (protocol section 1). */
 public final class Identifiers {
@@ -11,7 +13,7 @@ public final class Identifiers {
   private Identifiers() {}
 
   public static String check(String kind, String value) {
-    if (!isWellFormed(value)) {
+    if (!isWellFormed(Objects.requireNonNull(value, kind))) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
           kind
@@ -20,6 +22,17 @@ public final class Identifiers {
               + " characters");
     }
     return value;
+  }
+
+  /** Checks a job key, which may be any text without control characters. */
+  public static String key(String key) {
+    Arguments.length("key", key, 1, MAX_LENGTH);
+    for (int i = 0; i < key.length(); i++) {
+      if (Character.isISOControl(key.charAt(i))) {
+        throw Arguments.invalid("key must be printable, but has a control character at index " + i);
+      }
+    }
+    return key;
   }
 
   private static boolean isWellFormed(String value) {

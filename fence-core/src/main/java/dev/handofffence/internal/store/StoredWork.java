@@ -8,17 +8,18 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot of a job, with its decoded payload and result. */
+/** A snapshot of a job. The payload and result are decoded only when they are requested. */
 public record StoredWork<P, R>(
     UUID id,
     UUID providerKey,
     String scope,
     String key,
-    @Nullable P payload,
+    @Nullable Supplier<P> payloadDecoder,
     WorkState state,
-    Optional<R> result,
+    Supplier<Optional<R>> resultDecoder,
     Optional<String> code,
     int attempt,
     Optional<Instant> dueAt,
@@ -27,15 +28,20 @@ public record StoredWork<P, R>(
 
   @Override
   public P payload() {
-    if (payload == null) {
+    if (payloadDecoder == null) {
       throw new FenceException(Problem.WORK_PURGED);
     }
-    return payload;
+    return payloadDecoder.get();
+  }
+
+  @Override
+  public Optional<R> result() {
+    return resultDecoder.get();
   }
 
   @Override
   public boolean isPurged() {
-    return payload == null;
+    return payloadDecoder == null;
   }
 
   /** Omits application data, which may identify a customer. */

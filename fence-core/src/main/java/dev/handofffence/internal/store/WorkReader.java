@@ -22,11 +22,7 @@ public final class WorkReader {
 
   private WorkReader() {}
 
-  /**
-   * Reads a row of {@link LookupSql#of}.
-   *
-   * @throws FenceException DUR109 when this version of the contract cannot read it
-   */
+  /** Reads a row of {@link LookupSql#of}. */
   public static <P, R> StoredWork<P, R> read(WorkContract<P, R> contract, Row row) {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
     return new StoredWork<>(
@@ -36,13 +32,14 @@ public final class WorkReader {
         row.get(WORK.IDEMPOTENCY_KEY),
         row.get(WORK.PAYLOAD) == null
             ? null
-            : payload(
-                contract,
-                row.get(CONTRACT.VERSION),
-                row.get(CONTRACT.PAYLOAD_FORMAT),
-                row.get(WORK.PAYLOAD)),
+            : () ->
+                payload(
+                    contract,
+                    row.get(CONTRACT.VERSION),
+                    row.get(CONTRACT.PAYLOAD_FORMAT),
+                    row.get(WORK.PAYLOAD)),
         state,
-        result(contract, row.get(CONTRACT.RESULT_FORMAT), row.get(LookupSql.RESULT)),
+        () -> result(contract, row.get(CONTRACT.RESULT_FORMAT), row.get(LookupSql.RESULT)),
         Optional.ofNullable(row.get(LookupSql.CODE)).filter(code -> state != WorkState.SUCCEEDED),
         row.get(WORK_STATE.ATTEMPT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> state == WorkState.READY),

@@ -48,9 +48,19 @@ public final class Arguments {
     return value;
   }
 
-  /** Checks the length of a string. The message omits the value, which may be application data. */
+  /**
+   * Checks the length of a string and that PostgreSQL can store it. The message omits the value,
+   * which may be application data.
+   */
   public static String length(String name, String value, int min, int max) {
     between(name + " length", Objects.requireNonNull(value, name).length(), min, max);
+    for (int i = 0; i < value.length(); i = value.offsetByCodePoints(i, 1)) {
+      int c = value.codePointAt(i);
+      if (c == 0 || Character.getType(c) == Character.SURROGATE) {
+        throw invalid(
+            name + " must not contain NUL or an unpaired surrogate, but has one at index " + i);
+      }
+    }
     return value;
   }
 

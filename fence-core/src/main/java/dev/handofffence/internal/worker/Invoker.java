@@ -115,7 +115,7 @@ final class Invoker {
       } else if (!isResultCompatible(contract.definition(), terms)) {
         attempt.setOutcome(Exit.UNAVAILABLE, "result_format_unknown", null);
         return null;
-      } else if (!isIntact(attempt.work(), contract.definition().name())) {
+      } else if (!isIntact(attempt.work(), terms)) {
         attempt.setOutcome(Exit.UNAVAILABLE, "payload_hash_mismatch", null);
         return null;
       }
@@ -155,8 +155,9 @@ final class Invoker {
   }
 
   /** Whether the payload matches the fingerprint stored at enqueue time. */
-  private static boolean isIntact(ClaimedWork work, String contract) {
-    return MessageDigest.isEqual(work.fingerprint(), Fingerprint.of(contract, work.payload()));
+  private static boolean isIntact(ClaimedWork work, ContractRow terms) {
+    return MessageDigest.isEqual(
+        work.fingerprint(), Fingerprint.of(terms.name(), terms.payloadFormat(), work.payload()));
   }
 
   private static boolean isReadable(WorkContract<?, ?> contract, ContractRow terms) {

@@ -120,10 +120,11 @@ final class ReconcilerCall {
         work.providerKey(),
         work.scope(),
         work.key(),
-        WorkReader.payload(
-            definition, work.contractVersion(), work.payloadFormat(), work.payload()),
+        () ->
+            WorkReader.payload(
+                definition, work.contractVersion(), work.payloadFormat(), work.payload()),
         WorkState.SUSPENDED,
-        Optional.empty(),
+        Optional::empty,
         Optional.empty(),
         work.attempt(),
         Optional.empty(),

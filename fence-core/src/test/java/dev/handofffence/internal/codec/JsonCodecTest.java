@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import dev.handofffence.PayloadCodec;
+import dev.handofffence.fixture.Payloads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -50,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Jackson 2 and 3 must produce the same stable encoding and follow the same evolution rules. */
@@ -61,7 +62,7 @@ class JsonCodecTest {
     TWO,
     THREE;
 
-    <T> PayloadCodec<T> codec(Class<T> type) {
+    <T> JsonCodec<T> codec(Class<T> type) {
       return this == TWO ? new Jackson2Codec<>(type) : new Jackson3Codec<>(type);
     }
   }
@@ -364,6 +365,40 @@ class JsonCodecTest {
   @ValueSource(strings = {"null", "", "{\"cents\":1} {}", "{\"cents\":1"})
   void malformedJson_isRejected(String text) {
     assertRejected(Amount.class, text);
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.handofffence.fixture.Payloads#lossy")
+  <T> void lossyValue_isRejected(Class<T> type, T value, String field) {
+    assertThatThrownBy(() -> verified(type, value)).hasMessageContaining(field);
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.handofffence.fixture.Payloads#exact")
+  <T> void exactValue_isEncoded(Class<T> type, T value) {
+    assertThat(verified(type, value)).isEqualTo(encode(value));
+  }
+
+  @Test
+  void everySupportedType_passesVerification() {
+    assertThat(verified(Everything.class, everything())).isEqualTo(encode(everything()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Payloads.RenamedBean.class, Payloads.Built.class})
+  void missingBeanProperty_isRejected(Class<?> newer) {
+    assertThatThrownBy(() -> read(newer, encode(Payloads.bean(5))))
+        .hasMessageContaining("Missing required property 'amount'");
+  }
+
+  @Test
+  void bean_mayGainAnAliasAndANullableProperty() throws Exception {
+    assertThat(read(Payloads.EvolvedBean.class, encode(Payloads.bean(5))).amount).isEqualTo(5);
+  }
+
+  private <T> String verified(Class<T> type, T value) {
+    return new String(
+        new VerifyingCodec<>(type, jackson.codec(type)).encode(value), StandardCharsets.UTF_8);
   }
 
   private void assertRejected(Class<?> type, String text) {

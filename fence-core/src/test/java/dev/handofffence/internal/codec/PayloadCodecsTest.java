@@ -31,7 +31,7 @@ class PayloadCodecsTest {
       PayloadCodec<Receipt> codec = PayloadCodecs.of(Receipt.class);
       Receipt receipt = new Receipt("Ann", 100);
       assertThat(codec.decode(codec.encode(receipt))).isEqualTo(receipt);
-      return codec.getClass().getSimpleName();
+      return codec.toString();
     }
   }
 

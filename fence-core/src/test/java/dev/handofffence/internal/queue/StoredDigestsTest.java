@@ -128,7 +128,10 @@ class StoredDigestsTest {
 
   private static String fingerprint(WorkRequest<String, String> request) {
     byte[] payload = request.payload().getBytes(StandardCharsets.UTF_8);
-    return HexFormat.of().formatHex(Fingerprint.of(request.contract().name(), payload));
+    return HexFormat.of()
+        .formatHex(
+            Fingerprint.of(
+                request.contract().name(), request.contract().payloadCodec().format(), payload));
   }
 
   @Test

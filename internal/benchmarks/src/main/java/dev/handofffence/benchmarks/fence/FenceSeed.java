@@ -26,7 +26,7 @@ final class FenceSeed {
   /** A worker runs no Work whose payload is not the one that was accepted. */
   private static final String FINGERPRINT =
       HexFormat.of()
-          .formatHex(Fingerprint.of("bench-job", PAYLOAD.getBytes(StandardCharsets.UTF_8)));
+          .formatHex(Fingerprint.of("bench-job", "text", PAYLOAD.getBytes(StandardCharsets.UTF_8)));
 
   static final List<String> FINISHED =
       Stream.concat(

@@ -1,0 +1,166 @@
+package dev.handofffence.internal.codec;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.AbstractMap.SimpleEntry;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a value with its decoded copy, field by field. The {@code equals} method of an
+ * application class is not sufficient: beans often have none, and entities compare only their IDs.
+ * Not thread-safe.
+ */
+final class DeepComparison {
+
+  private static final String CHANGED = " would be read back with a different value";
+
+  private final PayloadFields fields;
+
+  /** The pairs being compared, which ends the recursion at back references. */
+  private final IdentityHashMap<Object, Object> ancestors = new IdentityHashMap<>(4);
+
+  DeepComparison(PayloadFields fields) {
+    this.fields = fields;
+  }
+
+  /** Returns the path and description of the first difference, without values, or null if none. */
+  @Nullable String difference(@Nullable Object value, @Nullable Object copy)
+      throws IllegalAccessException {
+    if (value == copy) {
+      return null;
+    } else if (value == null || copy == null) {
+      return CHANGED;
+    } else if (kind(value) != kind(copy)) {
+      return " has type %s and would be read back as %s"
+          .formatted(value.getClass().getName(), copy.getClass().getName());
+    } else if (ancestors.containsKey(value)) {
+      return ancestors.get(value) == copy ? null : CHANGED;
+    }
+    ancestors.put(value, copy);
+    String difference = inContent(value, copy);
+    if (difference == null && hasOwnFields(value, copy)) {
+      difference = inFields(value, copy);
+    }
+    ancestors.remove(value);
+    return difference;
+  }
+
+  /** Collections may change their implementation class. */
+  private static Class<?> kind(Object value) {
+    if (value instanceof Collection) {
+      return value instanceof Set ? Set.class : Collection.class;
+    } else if (value instanceof Map) {
+      return Map.class;
+    }
+    return value instanceof Map.Entry && PayloadFields.isJdk(value.getClass())
+        ? Map.Entry.class
+        : value.getClass();
+  }
+
+  /** The fields of a collection count only if it adds them to a concrete JDK collection. */
+  private static boolean hasOwnFields(Object value, Object copy) {
+    if (value.getClass() != copy.getClass()) {
+      return false;
+    }
+    Class<?> base = value.getClass();
+    while (!PayloadFields.isJdk(base)) {
+      base = base.getSuperclass();
+    }
+    return kind(value) == value.getClass()
+        || (base != Object.class && !Modifier.isAbstract(base.getModifiers()));
+  }
+
+  private @Nullable String inContent(Object value, Object copy) throws IllegalAccessException {
+    if (value instanceof Map<?, ?> map) {
+      return inAnyOrder(entries(map), entries((Map<?, ?>) copy));
+    } else if (value instanceof Set<?> set) {
+      return inAnyOrder(set, (Set<?>) copy);
+    } else if (value instanceof Collection<?> elements) {
+      return inOrder(elements, (Collection<?>) copy);
+    } else if (value instanceof Object[] array) {
+      return inOrder(Arrays.asList(array), Arrays.asList((Object[]) copy));
+    } else if (value instanceof Optional<?> optional) {
+      return difference(optional.orElse(null), ((Optional<?>) copy).orElse(null));
+    } else if (value instanceof Map.Entry<?, ?> entry && copy instanceof Map.Entry<?, ?> other) {
+      String inKey = difference(entry.getKey(), other.getKey());
+      return inKey != null ? inKey : difference(entry.getValue(), other.getValue());
+    }
+    boolean isScalar = value instanceof Enum || PayloadFields.isJdk(value.getClass());
+    return isScalar && !Objects.deepEquals(value, copy) ? CHANGED : null;
+  }
+
+  private static List<?> entries(Map<?, ?> map) {
+    return map.entrySet().stream().map(entry -> new SimpleEntry<Object, Object>(entry)).toList();
+  }
+
+  private @Nullable String inFields(Object value, Object copy) throws IllegalAccessException {
+    for (Field field : fields.of(value.getClass())) {
+      String difference = difference(field.get(value), field.get(copy));
+      if (difference != null) {
+        return "." + field.getName() + difference;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable String inOrder(Collection<?> values, Collection<?> copies)
+      throws IllegalAccessException {
+    if (values.size() != copies.size()) {
+      return CHANGED;
+    }
+    Iterator<?> copy = copies.iterator();
+    for (Object value : values) {
+      String difference = difference(value, copy.next());
+      if (difference != null) {
+        return "[]" + difference;
+      }
+    }
+    return null;
+  }
+
+  /** Pairs elements by hash lookup, and searches only for those without a usable {@code equals}. */
+  private @Nullable String inAnyOrder(Collection<?> values, Collection<?> copies)
+      throws IllegalAccessException {
+    if (values.size() != copies.size()) {
+      return CHANGED;
+    }
+    Map<Object, Object> unmatched = new HashMap<>();
+    copies.forEach(copy -> unmatched.put(key(copy), copy));
+    for (Object value : values) {
+      String difference =
+          unmatched.containsKey(key(value))
+              ? difference(value, unmatched.remove(key(value)))
+              : removeMatch(value, unmatched.values().iterator());
+      if (difference != null) {
+        return "[]" + difference;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable String removeMatch(Object value, Iterator<?> candidates)
+      throws IllegalAccessException {
+    String difference = CHANGED;
+    while (difference != null && candidates.hasNext()) {
+      difference = difference(value, candidates.next());
+    }
+    if (difference == null) {
+      candidates.remove();
+    }
+    return difference;
+  }
+
+  private static Object key(Object element) {
+    return element instanceof Map.Entry<?, ?> entry ? entry.getKey() : element;
+  }
+}

@@ -1,0 +1,59 @@
+package dev.handofffence.internal.codec;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.PayloadCodec;
+import dev.handofffence.Problem;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes every value that it encodes, and rejects the value unless the copy is equivalent. */
+final class VerifyingCodec<T> implements PayloadCodec<T> {
+
+  private final String typeName;
+  private final JsonCodec<T> json;
+  private final PayloadFields fields;
+
+  VerifyingCodec(Class<T> type, JsonCodec<T> json) {
+    this.typeName = type.getSimpleName();
+    this.json = json;
+    this.fields = new PayloadFields(json::makeAccessible);
+  }
+
+  @Override
+  public String format() {
+    return json.format();
+  }
+
+  @Override
+  public byte[] encode(T value) {
+    byte[] bytes;
+    String difference;
+    try {
+      bytes = json.encode(value);
+      difference = new DeepComparison(fields).difference(value, json.decode(bytes));
+    } catch (Exception e) {
+      throw rejected(json.path(e) + " cannot be serialized and deserialized", e);
+    }
+    if (difference != null) {
+      throw rejected(difference, null);
+    }
+    return bytes;
+  }
+
+  @Override
+  public T decode(byte[] bytes) throws Exception {
+    return json.decode(bytes);
+  }
+
+  @Override public String toString() { return json.getClass().getSimpleName(); }
+
+private FenceException rejected(String difference, @Nullable Exception cause) {
+    return new FenceException(
+        Problem.INVALID_REQUEST,
+        "Payloads and results must survive a JSON round trip, but "
+            + typeName
+            + difference
+            + ". Use a record with concrete field types, add @JsonProperty or @JsonTypeInfo, or"
+            + " supply a PayloadCodec.",
+        cause);
+  }
+}
