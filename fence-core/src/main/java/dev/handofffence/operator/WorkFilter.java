@@ -174,9 +174,10 @@ public final class WorkFilter {
    *
    * @param contract the contract name
    * @return a copy with this condition
+   * @throws FenceException DUR100 unless the contract has 1 to 200 characters
    */
   public WorkFilter withContract(String contract) {
-    Objects.requireNonNull(contract, "contract");
+    Arguments.length("contract", contract, 1, 200);
     return new WorkFilter(
         key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
@@ -187,9 +188,10 @@ public final class WorkFilter {
    *
    * @param code the code or suspend reason
    * @return a copy with this condition
+   * @throws FenceException DUR100 unless the code has 1 to 200 characters
    */
   public WorkFilter withCode(String code) {
-    Objects.requireNonNull(code, "code");
+    Arguments.length("code", code, 1, 200);
     return new WorkFilter(
         key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }
@@ -197,11 +199,12 @@ public final class WorkFilter {
   /**
    * Matches jobs that last changed at or after an instant, by the database clock.
    *
-   * @param since the lower bound of the last change
+   * @param time the lower bound of the last change
    * @return a copy with this condition
+   * @throws FenceException DUR100 if the time is after the year 9999
    */
-  public WorkFilter changedSince(Instant since) {
-    Objects.requireNonNull(since, "since");
+  public WorkFilter changedSince(Instant time) {
+    Instant since = Arguments.startTime("time", time);
     return new WorkFilter(
         key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
   }

@@ -26,6 +26,9 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
   /** The minimum retention for keys: seven days, because clients may retry days after an outage. */
   public static final Duration MIN_KEY_TTL = Duration.ofDays(7);
 
+  /** The maximum TTL: 36,500 days. */
+  public static final Duration MAX_TTL = Duration.ofDays(36_500);
+
   /**
    * Creates a policy.
    *
@@ -44,6 +47,7 @@ public record RetentionPolicy(Duration work, Duration keys, Set<WorkState> state
     if (keys.compareTo(MIN_KEY_TTL) < 0) {
       throw Arguments.invalid("key TTL must be at least 7 days, but was " + Arguments.format(keys));
     }
+    Arguments.between("key TTL", keys, MIN_KEY_TTL, MAX_TTL);
     if (keys.compareTo(work) <= 0) {
       throw Arguments.invalid(
           "key TTL must be longer than the work TTL of %s, but was %s"

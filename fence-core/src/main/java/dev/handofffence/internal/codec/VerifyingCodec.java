@@ -44,9 +44,12 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
     return json.decode(bytes);
   }
 
-  @Override public String toString() { return json.getClass().getSimpleName(); }
+  @Override
+  public String toString() {
+    return json.getClass().getSimpleName();
+  }
 
-private FenceException rejected(String difference, @Nullable Exception cause) {
+  private FenceException rejected(String difference, @Nullable Exception cause) {
     return new FenceException(
         Problem.INVALID_REQUEST,
         "Payloads and results must survive a JSON round trip, but "

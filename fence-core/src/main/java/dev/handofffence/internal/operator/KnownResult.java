@@ -5,6 +5,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.validation.Arguments;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -30,6 +31,7 @@ final class KnownResult {
     if (result == null) {
       return null;
     } else if (result instanceof String text) {
+      Arguments.length("result", text, 0, Integer.MAX_VALUE);
       Set<String> incompatible = isJson.test(text) ? Set.of() : Set.of(JSON);
       return new KnownResult(text.getBytes(StandardCharsets.UTF_8), isNoneOf(incompatible));
     } else if (result instanceof byte[] bytes) {
@@ -56,6 +58,8 @@ final class KnownResult {
   private static <T> byte[] encode(PayloadCodec<T> codec, T value) {
     try {
       return codec.encode(value).clone();
+    } catch (FenceException e) {
+      throw e;
     } catch (Exception e) {
       throw new FenceException(Problem.INVALID_REQUEST, "the result cannot be encoded", e);
     }

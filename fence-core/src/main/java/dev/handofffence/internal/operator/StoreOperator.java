@@ -390,6 +390,7 @@ public final class StoreOperator implements WorkOperator {
   }
 
   private boolean setDraining(UUID workerId, boolean drain) {
+    Objects.requireNonNull(workerId, "workerId");
     if (dryRun) {
       return workers().stream()
           .anyMatch(w -> w.workerId().equals(workerId) && w.stoppedAt().isEmpty());

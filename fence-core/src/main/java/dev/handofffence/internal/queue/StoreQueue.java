@@ -144,6 +144,7 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public RescheduleResult reschedule(WorkContract<?, ?> contract, String key, Instant runAt) {
+    Identifiers.key(key);
     Instant startTime = Arguments.startTime("runAt", runAt);
     return transactions.write(
         "Rescheduling a job",
