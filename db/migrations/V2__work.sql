@@ -11,7 +11,7 @@ SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds')
 CREATE TYPE durable.provider_safety AS ENUM ('idempotent', 'provider_keyed', 'reconcile_before_retry', 'manual_resolution');
 CREATE TYPE durable.dispatch_state AS ENUM ('ready', 'leased', 'suspended');
 CREATE TYPE durable.suspend_reason AS ENUM ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution',
-    'contract_unavailable', 'scope_disabled');
+    'contract_unavailable', 'scope_disabled', 'awaiting_outcome');
 CREATE TYPE durable.permit_state AS ENUM ('admitted', 'no_effect', 'applied', 'unresolved');
 CREATE TYPE durable.final_state AS ENUM ('failed', 'canceled');
 
@@ -138,6 +138,7 @@ CREATE TABLE durable.work
     contract_key    bigint      NOT NULL,
     revision        integer,
     final_state     durable.final_state,
+    rejected        boolean,
     work_id         uuid        NOT NULL,
     provider_key    uuid        NOT NULL DEFAULT pg_catalog.gen_random_uuid(),
     fingerprint     bytea       NOT NULL,
@@ -166,6 +167,7 @@ COMMENT ON COLUMN durable.work.provider_key IS
 COMMENT ON COLUMN durable.work.final_state IS
     'Set when the job fails or is canceled, together with finished_at, revision, code, deadline_at and not_before.';
 COMMENT ON COLUMN durable.work.fingerprint IS 'A digest of the contract name and payload. Empty after the job is erased.';
+COMMENT ON COLUMN durable.work.rejected IS 'Whether the final state follows a final rejection by the provider.';
 COMMENT ON COLUMN durable.work.headers IS 'Alternating header names and values.';
 COMMENT ON COLUMN durable.work.payload IS 'Null after the job is purged; the row then serves only for deduplication.';
 
@@ -200,6 +202,8 @@ CREATE TABLE durable.dispatch
     reason               durable.suspend_reason,
     ambiguous            boolean     NOT NULL DEFAULT false,
     probe                boolean     NOT NULL DEFAULT false,
+    has_outcome          boolean     NOT NULL DEFAULT false,
+    confirmed            boolean     NOT NULL DEFAULT false,
     notify_on_completion boolean     NOT NULL DEFAULT false,
     work_id              uuid        NOT NULL,
     lease_owner          uuid,
@@ -208,7 +212,7 @@ CREATE TABLE durable.dispatch
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);
 
 COMMENT ON TABLE durable.dispatch IS 'The mutable state of each unfinished job.';
-COMMENT ON COLUMN durable.dispatch.due_at IS 'The earliest start time of a ready job, or the time at which a job was suspended.';
+COMMENT ON COLUMN durable.dispatch.due_at IS 'The earliest start of a ready job, the time of suspension, or the timeout of a pending job.';
 COMMENT ON COLUMN durable.dispatch.not_before IS
     'The start time requested by a delay, runAt, reschedule or snooze. Unlike due_at, it survives suspension.';
 COMMENT ON COLUMN durable.dispatch.retry_until IS
@@ -223,6 +227,8 @@ COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
     'Leases that expired without an outcome. The first 100 do not count as attempts.';
 COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures to decode the payload or create the executor.';
 COMMENT ON COLUMN durable.dispatch.probe IS 'The last claim tests a half-open circuit, so its failure uses no attempt.';
+COMMENT ON COLUMN durable.dispatch.has_outcome IS 'The end of a lease must consult the outcome table.';
+COMMENT ON COLUMN durable.dispatch.confirmed IS 'The effect is known to have happened. The job succeeds when its lease ends.';
 COMMENT ON COLUMN durable.dispatch.rank IS
     '9 minus the priority. The lowest rank runs first, so all index columns are ascending.';
 COMMENT ON COLUMN durable.dispatch.failover_id IS 'The failover that made the job ambiguous, if it was not ambiguous before.';
@@ -253,10 +259,16 @@ CREATE TABLE durable.permit
     lease_owner      uuid,
     code             text,
     result           bytea,
+    reference        text,
+    reported_state   durable.permit_state,
+    resolved_at      timestamptz,
     CONSTRAINT permit_pk PRIMARY KEY (scope_key, work_id, lease_generation)
 ) WITH (fillfactor = 85);
 
 COMMENT ON TABLE durable.permit IS 'The authorization and outcome of each attempt.';
+COMMENT ON COLUMN durable.permit.reference IS 'The id of a pending operation at the provider.';
+COMMENT ON COLUMN durable.permit.reported_state IS
+    'The state at settled_at, if evidence changed it at resolved_at. Evidence never changes settled_at or code.';
 COMMENT ON COLUMN durable.permit.lease_owner IS
     'Null if the permit was recreated from evidence after a restore lost the original.';
 

@@ -28,10 +28,12 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        CASE
            WHEN d.work_id IS NULL THEN coalesce(w.final_state::text, 'succeeded')
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) THEN 'suspended'
+           WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
            ELSE d.state::text END AS state,
        CASE
            WHEN d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AND d.state <> 'suspended' THEN 'epoch_changed'
            ELSE d.reason::text END AS reason,
+       w.rejected IS TRUE AS rejected,
        coalesce(d.revision, w.revision, 0) AS revision,
        coalesce(d.attempt, (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
                 0) AS attempt,
@@ -59,7 +61,7 @@ SELECT h.scope_key, h.work_id, h.recorded_at, h.lease_generation, 1, 'handed_off
 FROM durable.handoff h
 UNION ALL
 SELECT p.scope_key, p.work_id, p.settled_at, p.lease_generation, 2,
-       CASE p.state WHEN 'applied' THEN 'succeeded' ELSE p.state::text END, p.code, NULL, NULL
+       CASE coalesce(p.reported_state, p.state) WHEN 'applied' THEN 'succeeded' ELSE coalesce(p.reported_state, p.state)::text END, p.code, NULL, NULL
 FROM durable.permit p
 WHERE p.settled_at IS NOT NULL
 UNION ALL
@@ -69,6 +71,11 @@ UNION ALL
 SELECT x.scope_key, x.work_id, x.recorded_at, 0, 5, x.source || '_failed', x.exception_class, NULL, NULL
 FROM durable.attempt_error x
 WHERE x.source <> 'attempt'
+UNION ALL
+SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded', NULL, NULL, NULL
+FROM durable.permit p
+WHERE p.state = 'applied'
+  AND p.resolved_at IS NOT NULL
 UNION ALL
 SELECT w.scope_key, w.work_id, w.finished_at, 2147483647, 4, w.final_state::text, w.code, NULL, NULL
 FROM durable.work w

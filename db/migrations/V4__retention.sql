@@ -119,6 +119,7 @@ BEGIN
                    AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
                    AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id)
                    AND NOT EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = w.work_id)
+                   AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id)
                    AND cutoff > (SELECT pg_catalog.max(h.recorded_at)
                                        FROM durable.work_history h
                                        WHERE h.scope_key = scope AND h.work_id = w.work_id));

@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: "{{ $value }} {{ $labels.contract }} jobs are suspended: {{ $labels.code }}"
           description: "Check the outcome with the provider, then resolve the jobs."
+      - alert: FenceWorkConflict
+        expr: max by (contract, kind) (fence_work_conflicts) > 0
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $value }} outcomes of {{ $labels.contract }} contradict the record: {{ $labels.kind }}"
+          description: "Run fence conflicts list, correct the effect at the provider, then acknowledge the conflict."
       - alert: FenceWorkerUnhealthy
         expr: fence_worker_healthy < 1
         for: 1m

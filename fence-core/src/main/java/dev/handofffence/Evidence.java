@@ -4,8 +4,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reconciler's or operator's finding about whether an effect occurred (protocol section 7).
- * Immutable.
+ * A webhook's, reconciler's or operator's finding about whether an effect occurred (protocol
+ * section 7). Immutable.
  *
  * @param <R> the result type
  */
@@ -14,15 +14,18 @@ public final class Evidence<R> {
   private enum Kind {
     APPLIED,
     NOT_APPLIED,
+    REJECTED,
     UNKNOWN
   }
 
   private final Kind kind;
   private final @Nullable R result;
+  private final @Nullable String code;
 
-  private Evidence(Kind kind, @Nullable R result) {
+  private Evidence(Kind kind, @Nullable R result, @Nullable String code) {
     this.kind = kind;
     this.result = result;
+    this.code = code;
   }
 
   /**
@@ -33,7 +36,7 @@ public final class Evidence<R> {
    * @return the evidence
    */
   public static <R> Evidence<R> applied(@Nullable R result) {
-    return new Evidence<>(Kind.APPLIED, result);
+    return new Evidence<>(Kind.APPLIED, result, null);
   }
 
   /**
@@ -43,7 +46,19 @@ public final class Evidence<R> {
    * @return the evidence
    */
   public static <R> Evidence<R> notApplied() {
-    return new Evidence<>(Kind.NOT_APPLIED, null);
+    return new Evidence<>(Kind.NOT_APPLIED, null, null);
+  }
+
+  /**
+   * Reports that the provider has finally rejected the operation. Unlike {@link #notApplied}, this
+   * fails the job instead of retrying it.
+   *
+   * @param <R> the result type
+   * @param code the provider's reason, normalized like the code of a {@link WorkExit}
+   * @return the evidence
+   */
+  public static <R> Evidence<R> rejected(String code) {
+    return new Evidence<>(Kind.REJECTED, null, ExitCodes.sanitize(code));
   }
 
   /**
@@ -53,7 +68,7 @@ public final class Evidence<R> {
    * @return the evidence
    */
   public static <R> Evidence<R> unknown() {
-    return new Evidence<>(Kind.UNKNOWN, null);
+    return new Evidence<>(Kind.UNKNOWN, null, null);
   }
 
   /** {@return whether the effect is known to have occurred} */
@@ -69,6 +84,11 @@ public final class Evidence<R> {
   /** {@return the provider's result, if available} */
   public Optional<R> result() {
     return Optional.ofNullable(result);
+  }
+
+  /** {@return the provider's reason if this is a rejection, otherwise empty} */
+  public Optional<String> rejectionCode() {
+    return Optional.ofNullable(code);
   }
 
   /** Returns a description that omits the result. */

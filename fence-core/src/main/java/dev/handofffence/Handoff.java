@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * return work.handOff(tx -> orders.markCharging(tx, work.key()))
- *     .ifThrown(CardDeclined.class, e -> WorkExit.failedWithoutEffect("declined"))
+ *     .ifThrown(CardDeclined.class, e -> WorkExit.rejected("declined"))
  *     .thenSend(key -> payments.charge(key, work.payload()));
  * }</pre>
  *
@@ -52,7 +53,10 @@ public interface Handoff<T, R> {
    * @throws FenceException DUR125 if this attempt has already called the provider, or if an
    *     application transaction is open
    */
-  WorkExit<R> thenSend(Send<R> send);
+  default WorkExit<R> thenSend(Send<R> send) {
+    Objects.requireNonNull(send, "send");
+    return thenSend((key, value) -> send.send(key));
+  }
 
   /**
    * Runs the handoff as {@link #thenSend(Send)} does, and passes the value returned by the {@link
@@ -63,7 +67,32 @@ public interface Handoff<T, R> {
    * @throws FenceException DUR125 if this attempt has already called the provider, or if an
    *     application transaction is open
    */
-  WorkExit<R> thenSend(SendWith<T, R> send);
+  default WorkExit<R> thenSend(SendWith<T, R> send) {
+    Objects.requireNonNull(send, "send");
+    return thenSubmit((key, value) -> WorkExit.succeeded(send.send(key, value)));
+  }
+
+  /**
+   * Like {@link #thenSend(Send)}, but the call maps the provider's response to an exit, such as
+   * {@link WorkExit#pending} or {@link WorkExit#rejected}.
+   *
+   * @param submit the provider call; a null exit is an ambiguous outcome
+   * @return the exit to return from {@link WorkExecutor#execute}
+   * @throws FenceException DUR125 as described for {@link #thenSend(Send)}
+   */
+  default WorkExit<R> thenSubmit(Send<WorkExit<R>> submit) {
+    Objects.requireNonNull(submit, "submit");
+    return thenSubmit((key, value) -> submit.send(key));
+  }
+
+  /**
+   * Like {@link #thenSend(SendWith)}, but the call maps the provider's response to an exit.
+   *
+   * @param submit the provider call; a null exit is an ambiguous outcome
+   * @return the exit to return from {@link WorkExecutor#execute}
+   * @throws FenceException DUR125 as described for {@link #thenSend(Send)}
+   */
+  WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> submit);
 
   /**
    * The provider call that causes the irreversible effect.
@@ -77,7 +106,7 @@ public interface Handoff<T, R> {
      * Calls the provider.
      *
      * @param providerKey the idempotency key to send to the provider
-     * @return the result; null is an ambiguous outcome unless the result type is {@code Void}
+     * @return the result, or null if there is none
      * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
      *     Handoff#ifThrown}
      */
@@ -98,7 +127,7 @@ public interface Handoff<T, R> {
      *
      * @param providerKey the idempotency key to send to the provider
      * @param value the value returned by the handoff callback
-     * @return the result; null is an ambiguous outcome unless the result type is {@code Void}
+     * @return the result, or null if there is none
      * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
      *     Handoff#ifThrown}
      */

@@ -247,6 +247,24 @@ public enum Problem {
       "The DataSource connects to another database, such as an in-memory one for tests.",
       "Use PostgreSQL 16 or newer."),
 
+  /** DUR140: The effect of this job has already happened. */
+  EFFECT_CONFIRMED(
+      "DUR140",
+      "The effect of this job has already happened.",
+      "A webhook or a late attempt reported a success, so another attempt could repeat the effect.",
+      "Check `fence conflicts list`. To cause another effect, enqueue a job with a new key."),
+  /** DUR141: The executor's exit contradicts the provider call. */
+  EXIT_CONTRADICTS_SEND(
+      "DUR141",
+      "The executor's exit contradicts the provider call.",
+      "The executor reported no effect after a call that may have had one, or an outcome that no call returned.",
+      "Return the exit of thenSend() unchanged. Use thenSubmit() or ifThrown() to map responses."),
+  /** DUR142: The provider accepted the request but has not reported its outcome. */
+  OUTCOME_PENDING(
+      "DUR142",
+      "The provider accepted the request but has not reported its outcome.",
+      "The attempt returned WorkExit.pending(), so the job is not sent again.",
+      "Check webhook delivery, or look up the reference at the provider and resolve the job."),
   /** DUR400: The durable schema is missing. */
   SCHEMA_MISSING(
       "DUR400",

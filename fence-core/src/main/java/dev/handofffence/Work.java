@@ -72,4 +72,12 @@ public interface Work<P, R> {
 
   /** {@return the headers set with {@link WorkRequest#header}} */
   Map<String, String> headers();
+
+  /**
+   * {@return the reference of the last {@link WorkExit#pending} exit, if any; always empty in a
+   * {@link WorkContext}}
+   */
+  default Optional<String> reference() {
+    return Optional.empty();
+  }
 }

@@ -26,8 +26,11 @@ public interface WorkContext<P, R> extends Work<P, R> {
   Handoff<Void, R> handOff(Callback callback);
 
   /**
-   * Creates a handoff whose callback passes a value, such as the current payment method, to the
-   * provider call. See {@link #handOff} for the sequence.
+   * Creates a handoff whose callback passes a value to the provider call. See {@link #handOff} for
+   * the sequence.
+   *
+   * <p>Providers refuse a repeated key with different parameters. If the value is a request
+   * parameter, store it in the first handoff and return the stored value in later ones.
    *
    * @param <T> the type of the value
    * @param callback checks authorization, records the handoff and returns the value; returns empty

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +21,8 @@ public sealed interface WorkExit<R> {
    * Reports that the effect occurred.
    *
    * @param <R> the result type
-   * @param result the provider's result; null is an ambiguous outcome unless the result type is
-   *     {@code Void}
+   * @param result the provider's result, or null; if it cannot be stored, the job succeeds without
+   *     it
    * @return the exit
    */
   static <R> WorkExit<R> succeeded(@Nullable R result) {
@@ -89,6 +90,48 @@ public sealed interface WorkExit<R> {
    */
   static <R> WorkExit<R> ambiguous(String code) {
     return new Ambiguous<>(code);
+  }
+
+  /**
+   * Reports the provider's final rejection of this provider key, such as a declined card. The job
+   * fails. For {@link ProviderSafety#PROVIDER_KEYED}, this also proves that earlier ambiguous
+   * attempts had no effect. Do not use it for errors that the provider returns before it looks up
+   * the key, such as HTTP 401 or 429.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @return the exit
+   */
+  static <R> WorkExit<R> rejected(String code) {
+    return new Rejected<>(code);
+  }
+
+  /**
+   * Reports an ambiguous outcome that a retry cannot resolve, such as an error that the provider
+   * replays for this key. The job is suspended for the reconciler or an operator, whatever its
+   * provider safety.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   * @return the exit
+   */
+  static <R> WorkExit<R> reconcile(String code) {
+    return new Reconcile<>(code);
+  }
+
+  /**
+   * Reports that the provider accepted the request and will report the outcome later. The job is
+   * {@link WorkState#PENDING} until {@link WorkQueue#complete} is called. After the timeout it is
+   * suspended for the reconciler or an operator; the timeout never fails or resends it.
+   *
+   * @param <R> the result type
+   * @param reference the provider's ID of the operation, 1 to 255 characters
+   * @param timeout 1 second to 366 days
+   * @return the exit
+   * @throws FenceException DUR100 if an argument is out of range
+   */
+  static <R> WorkExit<R> pending(String reference, Duration timeout) {
+    return new Pending<>(reference, timeout);
   }
 
   /**
@@ -206,6 +249,69 @@ public sealed interface WorkExit<R> {
      */
     public Ambiguous {
       code = ExitCodes.sanitize(code);
+    }
+  }
+
+  /**
+   * The provider's final rejection.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   */
+  record Rejected<R>(String code) implements WorkExit<R> {
+
+    /**
+     * Creates the exit and normalizes its code.
+     *
+     * @param code the reason to record in the job history
+     */
+    public Rejected {
+      code = ExitCodes.sanitize(code);
+    }
+  }
+
+  /**
+   * An ambiguous outcome that must not be retried.
+   *
+   * @param <R> the result type
+   * @param code the reason to record in the job history
+   */
+  record Reconcile<R>(String code) implements WorkExit<R> {
+
+    /**
+     * Creates the exit and normalizes its code.
+     *
+     * @param code the reason to record in the job history
+     */
+    public Reconcile {
+      code = ExitCodes.sanitize(code);
+    }
+  }
+
+  /**
+   * The provider will report the outcome later.
+   *
+   * @param <R> the result type
+   * @param reference the provider's ID of the operation
+   * @param timeout how long to wait for the outcome
+   */
+  record Pending<R>(String reference, Duration timeout) implements WorkExit<R> {
+
+    /**
+     * Creates the exit.
+     *
+     * @param reference 1 to 255 characters
+     * @param timeout 1 second to 366 days
+     */
+    public Pending {
+      Arguments.reference(reference);
+      Arguments.between("timeout", timeout, Duration.ofSeconds(1), Duration.ofDays(366));
+    }
+
+    /** Returns a description that omits the reference. */
+    @Override
+    public String toString() {
+      return "Pending[timeout=" + timeout + "]";
     }
   }
 }

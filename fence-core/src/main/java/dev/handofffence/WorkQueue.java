@@ -180,6 +180,27 @@ public interface WorkQueue {
   <P, R> Optional<Work<P, R>> cancel(WorkContract<P, R> contract, String key);
 
   /**
+   * Reports an outcome that the provider delivered asynchronously, usually by webhook (protocol
+   * section 7). Uses the current transaction if there is one. Call it before locking application
+   * rows, and keep the transaction short.
+   *
+   * <p>Outcomes may arrive early, late or repeatedly. A success counts for the whole job; a
+   * rejection counts only for the operation that it names. A finished job is never changed.
+   *
+   * @param <R> the result type
+   * @param contract the job's contract
+   * @param key the job's key
+   * @param reference the provider's ID of the operation, as passed to {@link WorkExit#pending}
+   * @param evidence {@link Evidence#applied} or {@link Evidence#rejected}
+   * @return how the outcome was handled
+   * @throws FenceException DUR100 for other evidence, an invalid reference or a result that cannot
+   *     be stored, DUR101 if the transaction is unsuitable, DUR108 if the epoch has changed, or
+   *     DUR118 on a lock timeout
+   */
+  <R> OutcomeStatus complete(
+      WorkContract<?, R> contract, String key, String reference, Evidence<R> evidence);
+
+  /**
    * Returns the underlying queue, from which workers read their settings. A decorator must return
    * {@code delegate.unwrap()}.
    *
@@ -280,7 +301,7 @@ public interface WorkQueue {
 
     /**
      * Sets the maximum encoded size of a payload or result. A larger payload is rejected with
-     * DUR100, and a larger result makes the outcome ambiguous. Default: 1 MiB.
+     * DUR100, and a job with a larger result succeeds without it. Default: 1 MiB.
      *
      * @param maxPayloadBytes 1 to 67,108,864 (64 MiB)
      * @return this builder

@@ -6,6 +6,8 @@ public enum WorkState {
   READY,
   /** Claimed by a worker, which holds a lease and a permit for one effect. */
   LEASED,
+  /** Accepted by the provider and waiting for {@link WorkQueue#complete}. Holds no lease. */
+  PENDING,
   /** Waiting for a reconciler or an operator. */
   SUSPENDED,
   /** The effect occurred. */

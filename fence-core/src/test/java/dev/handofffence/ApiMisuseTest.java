@@ -204,14 +204,14 @@ class ApiMisuseTest {
   }
 
   @Test
-  void nullResult_isAmbiguous() {
+  void nullResult_succeedsWithoutIt() {
     Attempted attempted =
         application.attempt(
             ProviderSafety.MANUAL_RESOLUTION,
             work -> work.handOff(tx -> true).thenSend(key -> null));
 
     assertThat(application.store.history(attempted.work())).contains("result_missing");
-    assertThat(application.store.state(attempted.work())).isEqualTo("suspended/manual_resolution");
+    assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
   }
 
   /** With a Void result, the library cannot detect an exception swallowed in the provider call. */

@@ -6,12 +6,17 @@ import java.util.Optional;
 /**
  * A permit: the record that an attempt may call the provider. Times use the database clock.
  *
- * @param attempt the attempt number
+ * @param attempt the position among the job's claims, starting at 1, whether or not they count
+ *     toward the retry limit
  * @param leaseGeneration the lease generation of the attempt
  * @param state what is known about the effect
  * @param grantedAt when the permit was granted
  * @param handedOffAt when the first committed handoff of the attempt began; empty if it has none
- * @param settledAt when the outcome was last recorded; empty while the attempt is running
+ * @param settledAt when the outcome was first recorded; empty while the attempt is running
+ * @param code the code with which the attempt ended; later evidence does not change it
+ * @param reference the provider's ID of a pending operation
+ * @param worker the worker's name, or its ID once retention has removed the worker; empty if the
+ *     permit was created from evidence
  */
 public record PermitView(
     int attempt,
@@ -19,4 +24,7 @@ public record PermitView(
     PermitState state,
     Instant grantedAt,
     Optional<Instant> handedOffAt,
-    Optional<Instant> settledAt) {}
+    Optional<Instant> settledAt,
+    Optional<String> code,
+    Optional<String> reference,
+    Optional<String> worker) {}

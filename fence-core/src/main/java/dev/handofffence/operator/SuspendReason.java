@@ -10,6 +10,8 @@ public enum SuspendReason {
   RECONCILIATION_REQUIRED(Problem.AMBIGUOUS_OUTCOME),
   /** The outcome is ambiguous and must be resolved by an operator. */
   MANUAL_RESOLUTION(Problem.AMBIGUOUS_OUTCOME),
+  /** The job was pending, and its outcome did not arrive before the timeout. */
+  AWAITING_OUTCOME(Problem.OUTCOME_PENDING),
   /** Workers repeatedly failed to decode the payload. */
   CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
   /** The job's scope is disabled. */

@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * An entry in a job's history: a state change, an operator command, or a late outcome that was
- * recorded but not applied ({@code late_outcome}).
+ * An entry in a job's history: a state change, an operator command, an outcome from outside a live
+ * claim, or a conflict.
  *
  * @param recordedAt when the event occurred, by the database clock
  * @param event the event type, such as {@code permitted}

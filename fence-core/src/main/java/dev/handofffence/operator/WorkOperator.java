@@ -81,6 +81,19 @@ public interface WorkOperator {
    */
   Optional<WorkContent> content(WorkView work);
 
+  /** {@return up to 1,000 unacknowledged conflicts, oldest job first} */
+  List<WorkConflict> conflicts();
+
+  /**
+   * Closes a conflict after it has been handled, for example with a refund. The job's state does
+   * not change, and the conflict stays in its history.
+   *
+   * @param conflict a conflict from {@link #conflicts}
+   * @param audit the reason and actor
+   * @return false if it was already acknowledged
+   */
+  boolean acknowledge(WorkConflict conflict, AuditInfo audit);
+
   /**
    * Loads the exceptions of a job's attempts, completion callbacks and reconcilers. Show them only
    * to users who may read its {@link #content}.
@@ -151,9 +164,9 @@ public interface WorkOperator {
   CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit);
 
   /**
-   * Records whether ambiguous effects happened. If the effect was applied, the job succeeds.
-   * Otherwise it is retried as its contract allows; with {@link ProviderSafety#MANUAL_RESOLUTION}
-   * it stays suspended until an operator retries or cancels it.
+   * Records whether ambiguous effects happened. If the effect was applied, the job succeeds. If it
+   * was rejected, the job fails. Otherwise it is retried as its contract allows; with {@link
+   * ProviderSafety#MANUAL_RESOLUTION} it stays suspended until an operator retries or cancels it.
    *
    * @param filter the jobs to resolve
    * @param evidence the outcome at the provider; a string result must be valid JSON if the contract

@@ -66,13 +66,19 @@ public interface WorkView {
   /** {@return whether an effect may have happened and is still unresolved} */
   boolean ambiguous();
 
+  /** {@return whether the job finished because of the provider's final rejection} */
+  boolean rejected();
+
   /** {@return when the job was enqueued} */
   Instant enqueuedAt();
 
   /** {@return when the job entered its state or its last attempt finished} */
   Instant changedAt();
 
-  /** {@return when the next attempt is due; present while the job is ready or leased} */
+  /**
+   * {@return when the next attempt is due; for a pending job, its timeout; empty if the job is
+   * suspended or finished}
+   */
   Optional<Instant> dueAt();
 
   /** {@return the start time requested by a delay, {@code runAt}, reschedule or snooze, if any} */

@@ -167,8 +167,8 @@ enum Fault {
       return List.of(
           new Mutation(
               "dispatch/LateSql",
-              ".set(PERMIT.STATE, inline(PermitState.no_effect))",
-              ".set(PERMIT.STATE, inline(PermitState.applied))"),
+              "resolve(inline(PermitState.no_effect)",
+              "resolve(inline(PermitState.applied)"),
           new Mutation(
               "dispatch/LateSql",
               ".and(REPORTED_STATE.eq(inline(PermitState.no_effect.getLiteral())))",

@@ -57,12 +57,8 @@ class PausedWorkerTest {
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
-    assertEnded(
-        ProviderSafety.RECONCILE_BEFORE_RETRY,
-        "suspended/reconciliation_required",
-        1,
-        "unresolved");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "suspended/manual_resolution", 1, "unresolved");
+    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
+    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
   }
 
   @ParameterizedTest
@@ -88,7 +84,7 @@ class PausedWorkerTest {
   }
 
   @Test
-  void workerPausedAfterItsEffect_doesNotFinishItsJobs() {
+  void workerPausedAfterItsEffect_finishesItsSuspendedJobs() {
     fixture.enqueueAll();
     try (WorkerProcess worker = paused(Breakpoint.SENT, 4, 1, 100)) {
       fixture.recover();
@@ -98,12 +94,8 @@ class PausedWorkerTest {
     }
     assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
     assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
-    assertEnded(
-        ProviderSafety.RECONCILE_BEFORE_RETRY,
-        "suspended/reconciliation_required",
-        1,
-        "unresolved");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "suspended/manual_resolution", 1, "unresolved");
+    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
+    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
   }
 
   @Test
@@ -158,6 +150,6 @@ class PausedWorkerTest {
     assertThat(fixture.effects(safety)).isEqualTo(effects);
     assertThat(fixture.store.history(fixture.work(safety))).contains(" late_outcome");
     assertThat(fixture.permits(safety))
-        .isEqualTo(state.equals("succeeded") ? late + " applied" : late);
+        .isEqualTo(state.equals("succeeded") && !late.equals("applied") ? late + " applied" : late);
   }
 }

@@ -172,6 +172,22 @@ final class ProblemFixture implements AutoCloseable {
     return refused(operator().retry(about(SCOPE, work), TICKET));
   }
 
+  Problem failureAfterASend() {
+    UUID work = enqueue();
+    runOnce(
+        attempt -> {
+          attempt.handOff(tx -> true).thenSend(key -> "sent");
+          return WorkExit.failedWithoutEffect("bookkeeping");
+        });
+    return byCode(operator().list(about(SCOPE, work), 1).get(0).code().orElseThrow());
+  }
+
+  Problem retryOfPendingWork() {
+    UUID work = enqueue();
+    runOnce(attempt -> WorkExit.pending("pi_1", Duration.ofDays(1)));
+    return refused(operator().retry(about(SCOPE, work), TICKET));
+  }
+
   Problem cancellationOfCanceledWork() {
     UUID work = enqueue();
     assertDone(operator().cancel(about(SCOPE, work), TICKET));
@@ -260,7 +276,10 @@ final class ProblemFixture implements AutoCloseable {
     WorkContract<String, String> keyed = Store.definition(ProviderSafety.PROVIDER_KEYED);
     queue().enqueueAndCommit(keyed.request("c", "a note"));
     worker(new WithoutHandoff(keyed)).runOnce(1, Duration.ofMinutes(5));
-    String code = queue().find(keyed, "c").orElseThrow().code().orElseThrow();
+    return byCode(queue().find(keyed, "c").orElseThrow().code().orElseThrow());
+  }
+
+  private static Problem byCode(String code) {
     return Stream.of(Problem.values()).filter(p -> p.code().equals(code)).findAny().orElseThrow();
   }
 

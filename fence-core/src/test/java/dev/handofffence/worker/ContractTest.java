@@ -110,7 +110,7 @@ class ContractTest {
   }
 
   @Test
-  void unencodableResult_isAmbiguous() {
+  void unencodableResult_succeedsWithoutIt() {
     WorkContract<String, String> contract =
         WorkContract.of(
             "notes.unencodable",
@@ -122,9 +122,9 @@ class ContractTest {
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
-    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
-    assertThat(store.permits(work)).isEqualTo("unresolved");
-    assertThat(store.history(work)).endsWith("suspended:result_unencodable");
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.permits(work)).isEqualTo("applied");
+    assertThat(store.history(work)).endsWith("succeeded:result_unencodable");
   }
 
   private static void runWith(WorkContract<String, String> enqueued, PayloadCodec<String> payload) {

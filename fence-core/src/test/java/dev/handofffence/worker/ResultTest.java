@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A missing or oversized result makes the outcome ambiguous. */
+/** A missing or oversized result does not put a confirmed effect in question. */
 class ResultTest {
 
   private static Store store;
@@ -37,22 +37,22 @@ class ResultTest {
   }
 
   @Test
-  void missingResult_isAmbiguous() {
+  void missingResult_succeedsWithoutIt() {
     UUID work = run(contract("text", String.class), given -> WorkExit.succeeded(null));
 
-    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
-    assertThat(store.history(work)).endsWith("suspended:result_missing");
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.history(work)).endsWith("succeeded:result_missing");
   }
 
   @Test
-  void oversizedResult_isAmbiguous() {
+  void oversizedResult_succeedsWithoutIt() {
     UUID work =
         run(
             contract("large", String.class),
             given -> WorkExit.succeeded("x".repeat(1024 * 1024 + 1)));
 
-    assertThat(store.state(work)).isEqualTo("suspended/manual_resolution");
-    assertThat(store.history(work)).endsWith("suspended:result_too_large");
+    assertThat(store.state(work)).isEqualTo("succeeded");
+    assertThat(store.history(work)).endsWith("succeeded:result_too_large");
   }
 
   private static <R> WorkContract<String, R> contract(String name, Class<R> result) {

@@ -77,6 +77,7 @@ final class Doctor {
             runIfPermitted(connection, this::roles);
             runIfPermitted(connection, this::epoch);
             runIfPermitted(connection, c -> Replication.diagnose(c, this::add));
+            runIfPermitted(connection, this::conflicts);
             return connection;
           });
     }
@@ -191,6 +192,14 @@ final class Doctor {
           "Role %s is limited to %d connections; a worker needs %d and one more for each attempt."
               .formatted(role, limit, MIN_WORKER_CONNECTIONS - 1),
           "ALTER ROLE %s CONNECTION LIMIT -1;".formatted(role));
+    }
+  }
+
+  private void conflicts(Connection connection) throws SQLException {
+    if (!RoundTrip.query(connection, DoctorSql.ANY_CONFLICT).isEmpty()) {
+      add(
+          "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
+          "Run fence conflicts list, check the provider, then run fence conflicts acknowledge.");
     }
   }
 

@@ -1,12 +1,15 @@
 package dev.handofffence.internal.admin;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
+import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.sql.Statement;
@@ -181,6 +184,9 @@ final class DoctorSql {
   /** The backend pid of this session. */
   static final Statement BACKEND =
       Statement.ofRows(resultQuery("select pg_backend_pid()::bigint as number").coerce(NUMBER));
+
+  static final Statement ANY_CONFLICT =
+      Statement.ofRows(select(OPEN_CONFLICT.WORK_ID).from(OPEN_CONFLICT).limit(inline(1)));
 
   private DoctorSql() {}
 }

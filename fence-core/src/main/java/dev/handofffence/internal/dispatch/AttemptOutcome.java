@@ -11,6 +11,7 @@ public final class AttemptOutcome {
   private final @Nullable String code;
   private final byte @Nullable [] result;
   private final @Nullable Duration delay;
+  private final @Nullable String reference;
 
   /**
    * Creates an outcome.
@@ -19,21 +20,26 @@ public final class AttemptOutcome {
    * @param result the encoded result of a success, or null
    */
   public AttemptOutcome(Claim claim, Exit exit, @Nullable String code, byte @Nullable [] result) {
-    this(claim, exit, code, result, null);
+    this(claim, exit, code, result, null, null);
   }
 
-  /** Creates an outcome with the delay of a snoozed or throttled attempt. */
+  /**
+   * Creates an outcome with the delay of a snoozed or throttled attempt, or the timeout and
+   * reference of a pending one.
+   */
   public AttemptOutcome(
       Claim claim,
       Exit exit,
       @Nullable String code,
       byte @Nullable [] result,
-      @Nullable Duration delay) {
+      @Nullable Duration delay,
+      @Nullable String reference) {
     this.claim = claim;
     this.exit = exit;
     this.code = code;
     this.result = result;
     this.delay = delay;
+    this.reference = reference;
   }
 
   public Claim claim() {
@@ -44,15 +50,19 @@ public final class AttemptOutcome {
     return exit;
   }
 
-  @Nullable String code() {
+  public @Nullable String code() {
     return code;
   }
 
-  byte @Nullable [] result() {
+  public byte @Nullable [] result() {
     return result;
   }
 
-  @Nullable Duration delay() {
+  public @Nullable String reference() {
+    return reference;
+  }
+
+  public @Nullable Duration delay() {
     return delay;
   }
 }

@@ -8,6 +8,10 @@ public enum Decision {
   APPLIED,
   /** The ambiguous effect did not happen and can no longer happen. */
   NOT_APPLIED,
+  /** The provider finally rejected every operation that may have had an effect. */
+  FAILED,
+  /** The provider accepted an operation and will report its outcome later. */
+  ACCEPTED,
   /** The job gets another attempt immediately. */
   RETRIED,
   /** The job gets a new start time. */

@@ -8,6 +8,10 @@ public enum Exit {
   RETRY,
   /** Nothing was sent, and the failure is permanent. */
   NO_EFFECT,
+  /** The provider finally rejected the key. */
+  REJECTED,
+  /** The provider accepted the request and will report the outcome later. */
+  PENDING,
   /** No slot was free. The job is due again immediately and uses no attempt. */
   CLAIM_RELEASED,
   /** An earlier attempt still runs in this worker. The job is delayed and uses no attempt. */
@@ -20,8 +24,15 @@ public enum Exit {
   UNAVAILABLE,
   /** It is unknown whether there was an effect. */
   UNKNOWN,
+  /** Ambiguous like {@link #UNKNOWN}, but a retry cannot resolve it. */
+  RECONCILE,
   /** The lease expired. Ambiguous if the attempt could have sent. The first 100 use no attempt. */
   LOST,
   /** The deadline or the idempotency window passed while the job was ready. */
-  EXPIRED
+  EXPIRED;
+
+  /** Whether the exit is evidence that the provider has applied or may still apply the request. */
+  public boolean wasAccepted() {
+    return this == SUCCEEDED || this == PENDING;
+  }
 }

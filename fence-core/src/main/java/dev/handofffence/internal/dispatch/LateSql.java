@@ -14,8 +14,7 @@ import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.update;
-import static org.jooq.impl.DSL.when;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.PermitState;
@@ -27,6 +26,7 @@ import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Select;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -48,6 +48,11 @@ final class LateSql {
   /** The permit state that corresponds to the outcome. */
   static final Param<String> REPORTED_STATE = param("permit_state", SQLDataType.VARCHAR);
 
+  /**
+   * Such an outcome is only checked for duplication here. Recording it requires the job's locks.
+   */
+  static final Param<Boolean> WAS_ACCEPTED = param("was_accepted", SQLDataType.BOOLEAN);
+
   static final Field<Boolean> IS_DUPLICATE = named("is_duplicate", SQLDataType.BOOLEAN);
   static final Field<String> STATE = named("state", SQLDataType.VARCHAR);
 
@@ -62,7 +67,10 @@ final class LateSql {
   private static Statement quarantine() {
     Field<String> dispatchState =
         field(
-            select(DISPATCH.STATE.cast(SQLDataType.VARCHAR))
+            select(
+                    coalesce(
+                        DISPATCH.REASON.cast(SQLDataType.VARCHAR),
+                        DISPATCH.STATE.cast(SQLDataType.VARCHAR)))
                 .from(DISPATCH)
                 .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
                 .and(DISPATCH.WORK_ID.eq(WORK_ID)));
@@ -84,17 +92,10 @@ final class LateSql {
   private static CommonTableExpression<?> permit() {
 
     Condition isDuplicate =
-        PERMIT
-            .STATE
+        coalesce(PERMIT.REPORTED_STATE, PERMIT.STATE)
             .cast(SQLDataType.VARCHAR)
             .eq(REPORTED_STATE)
-            .and(coalesce(PERMIT.CODE, inline("")).eq(REPORTED_CODE))
-            .or(
-                REPORTED_STATE
-                    .eq(inline(PermitState.applied.getLiteral()))
-                    .and(
-                        coalesce(PERMIT.CODE, inline(""))
-                            .eq(inline(TransitionRulesSql.SUCCEEDED_AFTER_DEADLINE))));
+            .and(coalesce(PERMIT.CODE, inline("")).eq(REPORTED_CODE));
     Condition isCleared =
         PERMIT
             .STATE
@@ -117,10 +118,7 @@ final class LateSql {
   private static CommonTableExpression<?> settle() {
     return name("settled")
         .as(
-            update(PERMIT)
-                .set(PERMIT.STATE, inline(PermitState.no_effect))
-                .set(PERMIT.SETTLED_AT, SessionSettings.clock())
-                .set(PERMIT.CODE, REPORTED_CODE)
+            PermitResolutionSql.resolve(inline(PermitState.no_effect), SessionSettings.clock())
                 .from(OWN_PERMIT)
                 .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
                 .and(PERMIT.WORK_ID.eq(WORK_ID))
@@ -131,6 +129,13 @@ final class LateSql {
   }
 
   private static CommonTableExpression<?> record() {
+    Select<?> earlier =
+        selectOne()
+            .from(WORK_EVENT)
+            .where(WORK_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK_EVENT.WORK_ID.eq(WORK_ID))
+            .and(WORK_EVENT.LEASE_GENERATION.eq(GENERATION))
+            .and(WORK_EVENT.EVENT.eq(inline("late_outcome")));
     return name("recorded")
         .as(
             insertInto(
@@ -146,10 +151,11 @@ final class LateSql {
                             column(OWN_PERMIT, PERMIT.LEASE_GENERATION),
                             WORK_ID,
                             inline("late_outcome"),
-                            when(REPORTED_CODE.eq(inline("")), inline(TransitionSql.SUCCEEDED))
-                                .otherwise(REPORTED_CODE))
+                            REPORTED_CODE)
                         .from(OWN_PERMIT)
-                        .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not()))
+                        .where(condition(column(OWN_PERMIT, IS_DUPLICATE)).not())
+                        .andNot(condition(WAS_ACCEPTED))
+                        .andNotExists(earlier))
                 .returning(WORK_EVENT.WORK_ID));
   }
 }

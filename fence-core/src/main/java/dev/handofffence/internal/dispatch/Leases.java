@@ -197,7 +197,8 @@ public final class Leases {
     List<Integer> successes = new ArrayList<>(outcomes.size());
     List<Integer> others = new ArrayList<>();
     for (int i = 0; i < outcomes.size(); i++) {
-      (outcomes.get(i).exit() == Exit.SUCCEEDED ? successes : others).add(i);
+      AttemptOutcome outcome = outcomes.get(i);
+      (outcome.exit() == Exit.SUCCEEDED && outcome.code() == null ? successes : others).add(i);
     }
     Binds binds = binds(outcomes.stream().mapToLong(o -> o.claim().scopeKey()).toArray());
     SucceedSql.SUCCESSES.rows.bind(binds, successes.stream().map(outcomes::get).toList());
@@ -229,8 +230,9 @@ public final class Leases {
   }
 
   /**
-   * Records one outcome, waiting for locks such as those of an open handoff. Idempotent. A late
-   * outcome is recorded as a late outcome and does not change the job's state.
+   * Records one outcome, waiting for locks such as those of an open handoff. Idempotent. If the
+   * result is {@link NextState#LATE} and the exit {@link Exit#wasAccepted}, the caller must record
+   * it as evidence.
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch does not
@@ -257,6 +259,7 @@ public final class Leases {
     binds
         .set(LateSql.SCOPE_KEY, claim.scopeKey())
         .set(LateSql.WORK_ID, claim.workId())
+        .set(LateSql.WAS_ACCEPTED, outcome.exit().wasAccepted())
         .set(LateSql.GENERATION, claim.leaseGeneration())
         .set(LateSql.REPORTED_STATE, permitState(outcome.exit()).getLiteral())
         .set(LateSql.REPORTED_CODE, Objects.requireNonNullElse(outcome.code(), ""));
@@ -273,9 +276,9 @@ public final class Leases {
   private static PermitState permitState(Exit exit) {
     return switch (exit) {
       case SUCCEEDED -> PermitState.applied;
-      case RETRY, NO_EFFECT, CLAIM_RELEASED, POSTPONED, SNOOZED, THROTTLED, UNAVAILABLE ->
+      case RETRY, NO_EFFECT, REJECTED, CLAIM_RELEASED, POSTPONED, SNOOZED, THROTTLED, UNAVAILABLE ->
           PermitState.no_effect;
-      case UNKNOWN, LOST, EXPIRED -> PermitState.unresolved;
+      case UNKNOWN, RECONCILE, PENDING, LOST, EXPIRED -> PermitState.unresolved;
     };
   }
 
@@ -285,5 +288,9 @@ public final class Leases {
 
   private static long nanos(double seconds) {
     return (long) (seconds * 1e9);
+  }
+
+  public StoreIdentity store() {
+    return store;
   }
 }

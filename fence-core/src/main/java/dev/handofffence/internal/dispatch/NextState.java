@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** The state of a job after a transition. */
 public enum NextState {
   READY,
+  PENDING,
 
   SUSPENDED,
 
@@ -14,7 +15,7 @@ public enum NextState {
   FAILED,
 
   CANCELED,
-  /** The claim was stale, so the outcome did not change the job's state. */
+  /** The claim was stale. */
   LATE;
 
   /** Returns the public state, or null for {@link #LATE}. */
@@ -29,6 +30,7 @@ public enum NextState {
       case TransitionSql.SUCCEEDED -> SUCCEEDED;
       case TransitionSql.FAILED -> FAILED;
       case TransitionSql.CANCELED -> CANCELED;
+      case "awaiting_outcome" -> PENDING;
       default -> SUSPENDED;
     };
   }

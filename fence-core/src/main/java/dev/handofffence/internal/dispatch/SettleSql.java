@@ -20,6 +20,7 @@ import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.generated.tables.Work;
 import dev.handofffence.internal.sql.ArrayColumn;
@@ -35,6 +36,7 @@ import org.jooq.Record;
 import org.jooq.Select;
 import org.jooq.SelectForUpdateOfStep;
 import org.jooq.Table;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -61,8 +63,12 @@ final class SettleSql {
       ArrayColumn.of(
           BATCH, "delay", SQLDataType.BIGINT, outcome -> ArrayColumn.micros(outcome.delay()));
 
+  private static final ArrayColumn<AttemptOutcome, String> REFERENCE =
+      ArrayColumn.of(BATCH, "reference", SQLDataType.CLOB, AttemptOutcome::reference);
+
   static final LeaseBatchSql<AttemptOutcome> OUTCOMES =
-      new LeaseBatchSql<>(BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT, DELAY));
+      new LeaseBatchSql<>(
+          BATCH, AttemptOutcome::claim, List.of(EXIT, CODE, RESULT, DELAY, REFERENCE));
   static final LeaseBatchSql<LostLease> LOST =
       new LeaseBatchSql<>(BATCH, lease -> lease, List.of());
 
@@ -104,11 +110,14 @@ final class SettleSql {
   private static Statement settle(
       LeaseBatchSql<?> batch, List<Field<?>> outcome, Condition filter, boolean skipLocked) {
     CommonTableExpression<?> work = lockWork(batch, skipLocked);
-    TransitionSql transition =
-        new TransitionSql(lockDispatch(work, outcome, batch.matches(ROW, filter), skipLocked));
+    CommonTableExpression<?> locked =
+        lockDispatch(work, outcome, batch.matches(ROW, filter), skipLocked);
+    CommonTableExpression<?> merged = EarlyOutcomeSql.merge(locked);
+    TransitionSql transition = new TransitionSql(merged);
     return Statement.ofRows(
-        with(work)
+        with(work, locked)
             .with(transition.ctes())
+            .with(EarlyOutcomeSql.insertConflicts(merged))
             .with(settlePermits(new TransitionRowSql(transition.output())))
             .select(
                 transition.output(TransitionSql.ORDINALITY), transition.output(TransitionSql.NEXT))
@@ -122,8 +131,15 @@ final class SettleSql {
   }
 
   private static List<Field<?>> reported() {
-    Field<Instant> notBefore = coalesce(Times.plusMicros(CLOCK, DELAY.field()), ROW.NOT_BEFORE);
-    return List.of(EXIT.field(), CODE.field(), RESULT.field(), notBefore.as(ROW.NOT_BEFORE));
+    Field<Instant> delayed = Times.plusMicros(CLOCK, DELAY.field());
+    Field<Instant> notBefore = coalesce(when(REFERENCE.field().isNull(), delayed), ROW.NOT_BEFORE);
+    return List.of(
+        EXIT.field(),
+        CODE.field(),
+        RESULT.field(),
+        REFERENCE.field(),
+        delayed.as(TransitionSql.PENDING_UNTIL),
+        notBefore.as(ROW.NOT_BEFORE));
   }
 
   private static List<Field<?>> overdue() {
@@ -139,6 +155,8 @@ final class SettleSql {
             .otherwise(inline("idempotency_window_passed"))
             .as(TransitionSql.CODE),
         inline(null, PERMIT.RESULT).as(TransitionSql.RESULT),
+        DSL.castNull(TransitionSql.REFERENCE).as(TransitionSql.REFERENCE),
+        CLOCK.as(TransitionSql.PENDING_UNTIL),
         ROW.NOT_BEFORE);
   }
 
@@ -187,13 +205,19 @@ final class SettleSql {
   }
 
   private static CommonTableExpression<?> settlePermits(TransitionRowSql job) {
+    Condition confirmed = TransitionRulesSql.confirmsAttempt(job);
     return name("settled")
         .as(
             update(PERMIT)
                 .set(PERMIT.STATE, TransitionRulesSql.permitState(job))
                 .set(PERMIT.SETTLED_AT, job.get(TransitionSql.NOW))
                 .set(PERMIT.CODE, job.get(TransitionSql.CODE))
-                .set(PERMIT.RESULT, job.get(TransitionSql.RESULT))
+                .set(
+                    PERMIT.RESULT,
+                    when(confirmed.or(job.causedBy(Exit.SUCCEEDED)), job.get(TransitionSql.RESULT)))
+                .set(PERMIT.REFERENCE, job.get(TransitionSql.REFERENCE))
+                .set(PERMIT.REPORTED_STATE, when(confirmed, inline(PermitState.unresolved)))
+                .set(PERMIT.RESOLVED_AT, when(confirmed, job.get(TransitionSql.NOW)))
                 .from(job.cte())
                 .where(job.was(DispatchState.leased))
                 .and(isScope(PERMIT.SCOPE_KEY, job.get(DISPATCH.SCOPE_KEY)))

@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
+import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -28,8 +29,8 @@ import org.jooq.impl.SQLDataType;
  * The fast path for successful attempts: deletes the dispatch row and stores the result in the
  * permit, without locking or updating the work row.
  *
- * <p>It skips locked rows, such as that of an open handoff, and successes after the deadline.
- * {@link SettleSql} handles those.
+ * <p>It skips locked rows, such as that of an open handoff, and jobs with a stored outcome. {@link
+ * SettleSql} handles those.
  */
 final class SucceedSql {
 
@@ -54,7 +55,7 @@ final class SucceedSql {
         select(r.SCOPE_KEY, r.WORK_ID)
             .from(r)
             .where(SUCCESSES.matches(r, LeaseBatchSql.isOwned(r)))
-            .and(isNotTrue(r.DEADLINE_AT.le(SessionSettings.clock())))
+            .and(isNotTrue(condition(r.HAS_OUTCOME)))
             .forUpdate()
             .skipLocked()
             .asTable("r");

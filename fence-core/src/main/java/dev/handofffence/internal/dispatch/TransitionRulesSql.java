@@ -6,7 +6,6 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.dispatch.TransitionSql.AMBIGUOUS;
 import static dev.handofffence.internal.dispatch.TransitionSql.ATTEMPTS_USED;
 import static dev.handofffence.internal.dispatch.TransitionSql.CANCELED;
-import static dev.handofffence.internal.dispatch.TransitionSql.CODE;
 import static dev.handofffence.internal.dispatch.TransitionSql.DISABLED;
 import static dev.handofffence.internal.dispatch.TransitionSql.FAILED;
 import static dev.handofffence.internal.dispatch.TransitionSql.NEXT;
@@ -15,7 +14,6 @@ import static dev.handofffence.internal.dispatch.TransitionSql.OUTCOME_UNKNOWN;
 import static dev.handofffence.internal.dispatch.TransitionSql.READY;
 import static dev.handofffence.internal.dispatch.TransitionSql.RETRY_AT;
 import static dev.handofffence.internal.dispatch.TransitionSql.SUCCEEDED;
-import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
@@ -42,9 +40,6 @@ import org.jooq.impl.SQLDataType;
  */
 final class TransitionRulesSql {
 
-  /** The code of a success that was reported after the deadline and needs an operator decision. */
-  static final String SUCCEEDED_AFTER_DEADLINE = "succeeded_after_deadline";
-
   /** The code of a lost lease for which {@link HandoffRecordSql#provesNoEffect} holds. */
   static final String LOST_BEFORE_HANDOFF = "lease_expired_before_handoff";
 
@@ -68,18 +63,24 @@ final class TransitionRulesSql {
         job.hasSafety(ProviderSafety.reconcile_before_retry)
             .or(TimeLimitsSql.retryMissesWindow(job));
     Condition manual = job.hasSafety(ProviderSafety.manual_resolution);
-    Condition applied = job.causedBy(Exit.SUCCEEDED, Decision.APPLIED);
+    Condition applied =
+        job.causedBy(Exit.SUCCEEDED, Decision.APPLIED).or(job.is(DISPATCH.CONFIRMED));
     Condition notApplied = job.causedBy(Decision.NOT_APPLIED);
-    Condition abandoned = job.causedBy(Exit.NO_EFFECT, Decision.CANCELED);
+    Condition abandoned =
+        job.causedBy(
+            Exit.NO_EFFECT, Exit.REJECTED, Exit.RECONCILE, Decision.CANCELED, Decision.FAILED);
     Condition unsafeToRetry = ambiguous.and(reconciled.or(manual)).or(notApplied.and(manual));
     Condition retry = withinRetryLimits(job).andNot(canceled.or(abandoned).or(unsafeToRetry));
 
-    return when(applied.andNot(job.is(OUTCOME_UNKNOWN)), inline(SUCCEEDED))
+    return when(applied, inline(SUCCEEDED))
+        .when(becomesPending(job), suspend(SuspendReason.awaiting_outcome))
+        .when(job.causedBy(Decision.FAILED).andNot(canceled), inline(FAILED))
         .when(job.is(DISABLED).andNot(canceled), suspend(SuspendReason.scope_disabled))
         .when(undecodable(job).andNot(canceled), suspend(SuspendReason.contract_unavailable))
         .when(retry, inline(READY))
         .when(ambiguous.and(reconciled), suspend(SuspendReason.reconciliation_required))
         .when(ambiguous.and(manual), suspend(SuspendReason.manual_resolution))
+        .when(job.causedBy(Exit.RECONCILE), suspend(SuspendReason.reconciliation_required))
         .when(ambiguous, suspend(SuspendReason.ambiguous_outcome))
         .when(canceled, inline(CANCELED))
         .when(notApplied.and(manual), suspend(SuspendReason.manual_resolution))
@@ -104,20 +105,29 @@ final class TransitionRulesSql {
         .and(condition("({0} < coalesce({1}, 'infinity'))", job.get(RETRY_AT), deadline));
   }
 
-  /** Whether the current attempt reported neither "no effect" nor a success before the deadline. */
+  /** Whether the current attempt reported neither "no effect" nor a success. */
   static Condition outcomeUnknown(TransitionRowSql job) {
-    Condition noEffect = job.causedBy(Exit.RETRY, Exit.NO_EFFECT).or(deferred(job));
-    Condition inTime = isNotTrue(job.get(DISPATCH.DEADLINE_AT).le(job.get(NOW)));
+    Condition noEffect = job.causedBy(Exit.RETRY, Exit.NO_EFFECT, Exit.REJECTED).or(deferred(job));
     return job.was(DispatchState.leased)
-        .andNot(job.causedBy(Exit.LOST).and(job.get(CODE).eq(inline(LOST_BEFORE_HANDOFF))))
-        .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED).and(inTime)));
+        .andNot(
+            job.causedBy(Exit.LOST)
+                .and(job.get(TransitionSql.CODE).eq(inline(LOST_BEFORE_HANDOFF))))
+        .andNot(noEffect.or(job.causedBy(Exit.SUCCEEDED)));
   }
 
-  /** Whether this or an earlier attempt may have had an effect. Only a decision clears the flag. */
+  /** Whether this or an earlier attempt may have had an effect. Only evidence clears the flag. */
   static Condition ambiguous(TransitionRowSql job) {
-    return job.causedBy(Decision.NOT_APPLIED)
-        .not()
-        .and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
+    return refutesAll(job).not().and(job.is(DISPATCH.AMBIGUOUS).or(job.is(OUTCOME_UNKNOWN)));
+  }
+
+  /** Whether the cause proves that no attempt had an effect. */
+  static Condition refutesAll(TransitionRowSql job) {
+    return job.causedBy(Decision.NOT_APPLIED, Decision.FAILED)
+        .or(job.causedBy(Exit.REJECTED).and(job.hasSafety(ProviderSafety.provider_keyed)));
+  }
+
+  static Condition becomesPending(TransitionRowSql job) {
+    return job.causedBy(Exit.PENDING, Decision.ACCEPTED);
   }
 
   /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
@@ -146,7 +156,7 @@ final class TransitionRulesSql {
   /** The time of the next attempt, if there is to be one. */
   static Field<Instant> retryAt(TransitionRowSql job) {
     Field<Instant> now = job.get(NOW);
-    Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN, Exit.SUCCEEDED);
+    Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN);
     return when(attempted.and(job.get(CONTRACT.ATTEMPT_OFFSETS).isNotNull()), nextScheduled(job))
         .when(attempted.or(job.causedBy(Exit.LOST)), Times.plusSeconds(now, backoff(job)))
         .when(job.causedBy(Exit.POSTPONED), Times.plusSeconds(now, inline(POSTPONE_SECONDS)))
@@ -204,7 +214,8 @@ final class TransitionRulesSql {
     Condition ready = becomesReady(job);
     Condition released = job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED).and(ready);
     Condition staysSuspended = job.was(DispatchState.suspended).andNot(ready);
-    return when(staysSuspended, job.get(DISPATCH.DUE_AT))
+    return when(becomesPending(job), job.get(TransitionSql.PENDING_UNTIL))
+        .when(staysSuspended, least(job.get(DISPATCH.DUE_AT), job.get(NOW)))
         .when(released, greatest(job.get(DISPATCH.DUE_AT), job.get(DISPATCH.NOT_BEFORE)))
         .when(ready, job.get(RETRY_AT))
         .otherwise(job.get(NOW));
@@ -221,7 +232,9 @@ final class TransitionRulesSql {
         job.is(AMBIGUOUS)
             .andNot(becomesReady(job))
             .andNot(job.hasSafety(ProviderSafety.manual_resolution)),
-        DSL.coalesce(job.get(DISPATCH.RECONCILE_AT), Times.plus(job.get(NOW), delay)));
+        when(becomesPending(job), job.get(TransitionSql.PENDING_UNTIL))
+            .otherwise(
+                DSL.coalesce(job.get(DISPATCH.RECONCILE_AT), Times.plus(job.get(NOW), delay))));
   }
 
   static Field<Short> lostLeaseCount(TransitionRowSql job) {
@@ -236,18 +249,15 @@ final class TransitionRulesSql {
         .otherwise(inline((short) 0));
   }
 
-  /** The code that is recorded in the history. */
-  static Field<String> code(TransitionRowSql job) {
-    return when(
-            job.causedBy(Exit.SUCCEEDED).and(job.is(OUTCOME_UNKNOWN)),
-            inline(SUCCEEDED_AFTER_DEADLINE))
-        .otherwise(job.get(CODE));
-  }
-
   /** The new state of the current attempt's permit. */
   static Field<PermitState> permitState(TransitionRowSql job) {
-    return when(job.get(NEXT).eq(inline(SUCCEEDED)), inline(PermitState.applied))
+    return when(job.causedBy(Exit.SUCCEEDED).or(confirmsAttempt(job)), inline(PermitState.applied))
         .when(job.is(OUTCOME_UNKNOWN), inline(PermitState.unresolved))
         .otherwise(inline(PermitState.no_effect));
+  }
+
+  /** Whether stored evidence resolves the current attempt, which did not know its outcome. */
+  static Condition confirmsAttempt(TransitionRowSql job) {
+    return job.get(NEXT).eq(inline(SUCCEEDED)).and(job.is(OUTCOME_UNKNOWN));
   }
 }

@@ -58,6 +58,12 @@ public final class TransitionSql {
   /** Input: the encoded result of a success. */
   public static final Field<byte[]> RESULT = named("result", SQLDataType.BLOB);
 
+  /** Input: the provider's ID of a pending operation. */
+  public static final Field<String> REFERENCE = named("reference", SQLDataType.CLOB);
+
+  /** Input: the timeout of a pending operation. */
+  public static final Field<Instant> PENDING_UNTIL = named("pending_until", SQLDataType.INSTANT);
+
   /** Input: identifies the row within a batch. It is copied to the output. */
   public static final Field<Long> ORDINALITY = named("ordinality", SQLDataType.BIGINT);
 
@@ -91,6 +97,8 @@ public final class TransitionSql {
           DISPATCH.RETRY_UNTIL,
           DISPATCH.REPEAT_UNTIL,
           DISPATCH.CANCEL_REQUESTED_AT,
+          DISPATCH.HAS_OUTCOME,
+          DISPATCH.CONFIRMED,
           DISPATCH.AMBIGUOUS);
 
   private static final List<Field<?>> CONTRACT_COLUMNS =
@@ -123,7 +131,7 @@ public final class TransitionSql {
 
   /**
    * Builds a transition. The caller locks the work rows, then the dispatch rows, and updates the
-   * permits from {@link #output()}.
+   * current attempt's permit from {@link #output()}.
    *
    * @param input a materialized CTE with all input columns and {@code work.enqueued_at}
    */
@@ -155,6 +163,8 @@ public final class TransitionSql {
             deleted,
             output.cte(),
             finishWork(output),
+            PermitResolutionSql.resolveEarlier(output),
+            PermitResolutionSql.recreate(output),
             recordSuspension(output));
   }
 
@@ -258,7 +268,10 @@ public final class TransitionSql {
         job.get(DISPATCH.STATE), // before the transition
         job.get(ORDINALITY),
         job.get(EXIT),
-        TransitionRulesSql.code(job).as(CODE),
+        job.get(CODE),
+        job.get(REFERENCE),
+        job.get(CONTRACT.PROVIDER_SAFETY),
+        job.get(DISPATCH.EPOCH_NO),
         job.get(RESULT),
         job.get(NOW),
         job.get(OUTCOME_UNKNOWN),
@@ -274,6 +287,7 @@ public final class TransitionSql {
                 .set(WORK.FINISHED_AT, job.get(NOW))
                 .set(WORK.REVISION, job.get(DISPATCH.REVISION).plus(inline(1)))
                 .set(WORK.CODE, job.get(CODE))
+                .set(WORK.REJECTED, field(job.causedBy(Exit.REJECTED, Decision.FAILED)))
                 .set(WORK.DEADLINE_AT, job.get(DISPATCH.DEADLINE_AT))
                 .set(WORK.NOT_BEFORE, job.get(DISPATCH.NOT_BEFORE))
                 .from(job.cte())
@@ -307,6 +321,7 @@ public final class TransitionSql {
                             job.get(NEXT))
                         .from(job.cte())
                         .where(job.causedBy(Exit.values()))
+                        .andNot(TransitionRulesSql.becomesPending(job))
                         .andNot(TransitionRulesSql.finishes(job))
                         .andNot(TransitionRulesSql.becomesReady(job)))
                 .returning(WORK_EVENT.WORK_ID));

@@ -127,13 +127,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   }
 
   @Override
-  public WorkExit<R> thenSend(Send<R> send) {
-    Objects.requireNonNull(send, "send");
-    return thenSend((key, value) -> send.send(key));
-  }
-
-  @Override
-  public WorkExit<R> thenSend(SendWith<T, R> send) {
+  public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
     Objects.requireNonNull(send, "send");
     requireOutsideOfTransactions();
     attempt.invocation.beginHandoff();
@@ -148,7 +142,9 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       attempt.invocation.endHandoff();
     }
     attempt.listener.decided(decision.code, System.nanoTime() - startedAt);
-    return decision.exit == null ? send(send, decision.value) : decision.exit;
+    WorkExit<R> exit = decision.exit == null ? send(send, decision.value) : decision.exit;
+    attempt.invocation.observe(exit);
+    return exit;
   }
 
   /** Carries the callback's result out of the transaction. */
@@ -214,7 +210,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   }
 
   @SuppressWarnings("NullAway") // the value is null only if T is Void
-  private WorkExit<R> send(SendWith<T, R> send, @Nullable T value) {
+  private WorkExit<R> send(SendWith<T, WorkExit<R>> send, @Nullable T value) {
     Thread sender = Thread.currentThread();
     AtomicBoolean interrupted = new AtomicBoolean();
     CancellationToken.Registration interruption =
@@ -227,7 +223,8 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       if (isStopped()) { // a process pause or slow listener may have followed the commit
         return WorkExit.retryBeforeEffect("canceled");
       }
-      return WorkExit.succeeded(send.send(attempt.providerKey, value));
+      return Objects.requireNonNullElse(
+          send.send(attempt.providerKey, value), WorkExit.ambiguous("no_exit"));
     } catch (Exception e) {
       attempt.errors.accept(e);
       return interrupted.get() ? WorkExit.ambiguous("timeout") : exitOf(e);

@@ -109,6 +109,9 @@ final class HandoffRowsSql {
               column(PERMIT_ROW, PERMIT.STATE).ne(inline(PermitState.admitted)),
               refuse(RowRefusal.PERMIT_SETTLED))
           .when(
+              condition(column(DISPATCH_ROW, DISPATCH.CONFIRMED)),
+              refuse(RowRefusal.EFFECT_CONFIRMED))
+          .when(
               column(DISPATCH_ROW, DISPATCH.CANCEL_REQUESTED_AT).isNotNull(),
               refuse(RowRefusal.CANCELLATION_REQUESTED))
           .when(
@@ -167,6 +170,7 @@ final class HandoffRowsSql {
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
     return select(
             IS_USABLE,
+            DISPATCH.CONFIRMED,
             DISPATCH.CANCEL_REQUESTED_AT,
             DISPATCH.LEASE_EXPIRES_AT,
             DISPATCH.DEADLINE_AT)

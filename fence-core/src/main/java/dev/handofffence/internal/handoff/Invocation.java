@@ -4,6 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Objects;
@@ -40,6 +41,7 @@ public final class Invocation {
   private volatile boolean committed;
   private volatile boolean sent;
   private volatile boolean usedHandoff;
+  private volatile @Nullable WorkExit<?> observed;
 
   private enum Phase {
     PREPARED,
@@ -119,6 +121,9 @@ public final class Invocation {
 
   void prepared() {
     prepared = true;
+    if (!sent) {
+      observed = null; // a new handoff supersedes a refused one
+    }
   }
 
   /** Rejects a nested handoff and an attempt cannot hand off again after a send. */
@@ -145,6 +150,19 @@ public final class Invocation {
   /** Records that a send follows. Must be called before {@link #endHandoff}. */
   void beginSend() {
     sent = true;
+    observed = WorkExit.ambiguous("send_incomplete");
+  }
+
+  void observe(WorkExit<?> exit) {
+    observed = exit;
+  }
+
+  /**
+   * Returns the exit of the last {@code thenSend}, or null if the executor calls the provider
+   * itself.
+   */
+  public @Nullable WorkExit<?> observed() {
+    return observed;
   }
 
   CommitVerifier verifier() {

@@ -7,7 +7,9 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.LookupSql;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /** A suspended job that a worker has claimed for reconciliation. */
@@ -71,5 +73,9 @@ public final class AmbiguousWork {
 
   public UUID providerKey() {
     return row.get(WORK.PROVIDER_KEY);
+  }
+
+  public Optional<String> reference() {
+    return Optional.ofNullable(row.get(LookupSql.REFERENCE));
   }
 }

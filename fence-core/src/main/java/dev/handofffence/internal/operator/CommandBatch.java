@@ -199,6 +199,8 @@ final class CommandBatch {
               .binds(ids)
               .set(DecisionSql.DECISION, TransitionSql.text(spec.decision()))
               .set(DecisionSql.RESULT_ARRAY, new byte[][] {result == null ? null : result.bytes()})
+              .set(DecisionSql.CODE, spec.code())
+              .set(DecisionSql.TIMEOUT_SECONDS, 0.0)
               .set(DecisionSql.RESTORED, spec.wasRestored())
               .set(DecisionSql.START_TIME, spec.startTime().toString())
               .set(CommandSql.AFFECTED, 1L));

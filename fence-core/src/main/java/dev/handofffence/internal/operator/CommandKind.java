@@ -9,6 +9,9 @@ public enum CommandKind {
   RECONCILE,
   /** Evidence from an operator. */
   RESOLVE,
+  /** Evidence from a webhook or a stale claim. */
+  COMPLETE,
+  ACKNOWLEDGE,
 
   PAUSE,
   RESUME,

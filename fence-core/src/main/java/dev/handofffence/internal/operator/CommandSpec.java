@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param wasRestored whether commits of earlier epochs may have been lost
  * @param refusal returns why a job is refused, or null if it is eligible
  * @param startTime the new start time; used only by a reschedule
+ * @param code the job's code if the command finishes it
  */
 record CommandSpec(
     CommandKind kind,
@@ -30,17 +32,9 @@ record CommandSpec(
     @Nullable KnownResult result,
     boolean wasRestored,
     Function<LockedWork, @Nullable Problem> refusal,
-    Instant startTime) {
+    Instant startTime, String code) {
 
-  private CommandSpec(
-      CommandKind kind,
-      Source defaultSource,
-      Decision decision,
-      @Nullable KnownResult result,
-      boolean wasRestored,
-      Function<LockedWork, @Nullable Problem> refusal) {
-    this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH);
-  }
+private CommandSpec(CommandKind kind, Source defaultSource, Decision decision, @Nullable KnownResult result, boolean wasRestored, Function<LockedWork, @Nullable Problem> refusal) { this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH, kind.text()); }
 
   static CommandSpec cancel() {
     return new CommandSpec(
@@ -52,28 +46,32 @@ record CommandSpec(
    *
    * @param kind RESOLVE or RECONCILE; manual-resolution contracts refuse the latter
    */
-  static CommandSpec resolve(CommandKind kind, boolean isApplied, @Nullable KnownResult result) {
+  static CommandSpec resolve(CommandKind kind, Evidence<?> evidence, @Nullable KnownResult result) {
+    boolean isApplied = evidence.isApplied();
+    Decision withoutEffect =
+        evidence.rejectionCode().isPresent() ? Decision.FAILED : Decision.NOT_APPLIED;
     return new CommandSpec(
         kind,
         Source.SUSPENDED,
-        isApplied ? Decision.APPLIED : Decision.NOT_APPLIED,
+        isApplied ? Decision.APPLIED : withoutEffect,
         result,
         true,
         work -> {
-          if (!isSuspended(work)) {
+          if (work.isLeased() || !(isSuspended(work) || work.isAmbiguous())) {
             return Problem.TRANSITION_REJECTED;
           }
-          if (!work.isAmbiguous()) {
+          if (!
+              work.isAmbiguous()) {
             return Problem.NOT_AMBIGUOUS;
-          } else if (kind != CommandKind.RESOLVE && isManual(work)) {
+          } else if (kind != CommandKind.RESOLVE &&isManual(work)) {
             return Problem.EVIDENCE_REQUIRED;
           }
-          boolean resultFits =
-              result == null
-                  ? !isApplied || !isManual(work) || !hasResult(work)
-                  : result.isCompatible(work.resultFormat());
+          boolean resultFits =result == null
+                      ? !isApplied || !isManual(work) || !hasResult(work)
+                      : result.isCompatible(work.resultFormat());
           return resultFits ? null : Problem.RESULT_INVALID;
-        });
+        },
+        Instant.EPOCH, evidence.rejectionCode().orElse(kind.text()));
   }
 
   static CommandSpec retry(WorkFilter filter) {
@@ -100,8 +98,7 @@ record CommandSpec(
           return isRequested(work, filter)
               ? work.refusalToStartAt(startTime)
               : Problem.NOT_REQUESTED;
-        },
-        startTime);
+        }, startTime, CommandKind.RESCHEDULE.text());
   }
 
   static CommandSpec release(boolean wasRestored) {
@@ -125,7 +122,9 @@ record CommandSpec(
   }
 
   boolean keepsStateOf(LockedWork work) {
-    return work.isLeased() || (decision == Decision.RELEASED && !awaitsRelease(work));
+    return work.isLeased()
+        || (decision == Decision.CANCELED && work.awaitsOutcome())
+        || (decision == Decision.RELEASED && !awaitsRelease(work));
   }
 
   /** Returns the arguments that are part of the command's fingerprint. */
@@ -133,6 +132,7 @@ record CommandSpec(
     return decision
         + (decision == Decision.RESCHEDULED ? " " + startTime : "")
         + (wasRestored ? " restored" : "")
+        + (decision == Decision.FAILED ? " " + code : "")
         + (result == null ? "" : " " + HexFormat.of().formatHex(result.bytes()));
   }
 
@@ -142,7 +142,7 @@ record CommandSpec(
       return true;
     } else if (work.view().state() == WorkState.CANCELED) {
       return filter.state().isPresent();
-    }
+    } else if (work.view().rejected()) { return filter.code().isPresent(); }
     return !work.isScheduled() || filter.includesScheduled();
   }
 
@@ -150,6 +150,10 @@ record CommandSpec(
     Problem tooLate = work.refusalToStartAt(work.retryTime());
     if (work.isLeased()) {
       return Problem.TRANSITION_REJECTED;
+    } else if (work.hasLateEffect()) {
+      return Problem.EFFECT_CONFIRMED;
+    } else if (work.awaitsOutcome()) {
+      return Problem.OUTCOME_PENDING;
     } else if (tooLate != null) {
       return tooLate;
     } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {

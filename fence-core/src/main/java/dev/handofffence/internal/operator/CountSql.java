@@ -16,6 +16,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -65,6 +66,11 @@ final class CountSql {
   private static Select<Record4<Long, String, String, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
     Condition isOld = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
+    Condition isPending =
+        DISPATCH
+            .REASON
+            .eq(inline(SuspendReason.awaiting_outcome))
+            .and(DISPATCH.DUE_AT.gt(SessionSettings.clock()));
     Field<String> lastCode =
         field(
             select(PERMIT.CODE)
@@ -77,6 +83,7 @@ final class CountSql {
     return select(
             DISPATCH.CONTRACT_KEY,
             when(isOld, inline("suspended"))
+                .when(isPending, inline("pending"))
                 .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB))
                 .as(STATE),
             when(isSuspended, DISPATCH.REASON.cast(SQLDataType.CLOB))

@@ -3,17 +3,17 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.isScope;
-import static dev.handofffence.internal.sql.JooqCompat.notExists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.exists;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
@@ -29,10 +29,8 @@ import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.DispatchState;
-import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.generated.enums.SuspendReason;
-import dev.handofffence.generated.tables.Permit;
 import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Conditions;
@@ -40,6 +38,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerSql;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,6 +54,7 @@ import org.jooq.Record1;
 import org.jooq.SelectForUpdateStep;
 import org.jooq.Table;
 import org.jooq.TableField;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -67,6 +67,10 @@ final class DecisionSql {
 
   private static final Param<UUID[]> IDS = CommandSql.WORK_IDS.parameter();
   static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
+  static final Param<String> CODE = param("code", SQLDataType.CLOB);
+
+  /** The timeout of {@link Decision#ACCEPTED}. */
+  static final Param<Double> TIMEOUT_SECONDS = param("timeout_seconds", SQLDataType.DOUBLE);
 
   /** Whether commits may have been lost. If so, a missing permit does not rule out an effect. */
   static final Param<Boolean> RESTORED = param("restored", SQLDataType.BOOLEAN);
@@ -75,12 +79,30 @@ final class DecisionSql {
   static final Param<String> START_TIME = param("start_time", SQLDataType.CLOB);
 
   /** Bound as a one-element array, because the result may be null. */
-  private static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
+  static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
 
   private static final Field<Boolean> HAS_OLD_EPOCH =
       isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
+
+  private static final Field<Boolean> HAS_LATE_EFFECT =
+      isTrue(
+          "late_effect",
+          exists(
+              selectOne()
+                  .from(OUTCOME)
+                  .where(OUTCOME.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
+                  .and(OUTCOME.WORK_ID.eq(WORK_STATE.WORK_ID))
+                  .and(
+                      OUTCOME
+                          .KIND
+                          .eq(inline("applied"))
+                          .or(
+                              OUTCOME
+                                  .KIND
+                                  .eq(inline("pending"))
+                                  .and(OUTCOME.RECORDED_AT.gt(WORK_STATE.FINISHED_AT))))));
 
   private static final Field<Instant> READ_AT = NOW.as("read_at");
 
@@ -92,7 +114,8 @@ final class DecisionSql {
 
   static final Statement LOCKED_WORK =
       Statement.ofRows(
-          WorkViewSql.ofScope(WORK_STATE.WORK_ID.eq(any(IDS)), HAS_OLD_EPOCH, READ_AT));
+          WorkViewSql.ofScope(
+              WORK_STATE.WORK_ID.eq(any(IDS)), HAS_OLD_EPOCH, READ_AT, HAS_LATE_EFFECT));
 
   static final Script READ = Script.of(LOCKED_WORK);
 
@@ -114,7 +137,8 @@ final class DecisionSql {
   private DecisionSql() {}
 
   static LockedWork locked(Row row) {
-    return new LockedWork(WorkViewSql.view(row), row.get(HAS_OLD_EPOCH), row.get(READ_AT));
+    return new LockedWork(
+        WorkViewSql.view(row), row.get(HAS_OLD_EPOCH), row.get(READ_AT), row.get(HAS_LATE_EFFECT));
   }
 
   private static <R extends Record> SelectForUpdateStep<Record1<UUID>> ordered(
@@ -217,13 +241,14 @@ final class DecisionSql {
             .set(WORK.NOT_BEFORE, inline(null, WORK.NOT_BEFORE))
             .set(WORK.REVISION, inline(null, WORK.REVISION))
             .set(WORK.CODE, inline(null, WORK.CODE))
+            .set(WORK.REJECTED, inline(null, WORK.REJECTED))
             .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY)));
   }
 
   private static Statement decide() {
     List<CommonTableExpression<?>> ctes = new ArrayList<>(TRANSITION.ctes());
 
-    ctes.addAll(List.of(settlePermits(), permitByEvidence(), insertHistory(TRANSITION.output())));
+    ctes.add(insertHistory(TRANSITION.output()));
     return Statement.ofRows(
         with(ctes).select(TRANSITION.output(TransitionSql.NEXT)).from(TRANSITION.output()));
   }
@@ -249,7 +274,9 @@ final class DecisionSql {
             select(row)
                 .select(
                     DECISION.as(TransitionSql.EXIT),
-                    CommandSql.KIND.cast(SQLDataType.CLOB).as(TransitionSql.CODE),
+                    CODE.as(TransitionSql.CODE),
+                    DSL.castNull(TransitionSql.REFERENCE).as(TransitionSql.REFERENCE),
+                    Times.plusSeconds(NOW, TIMEOUT_SECONDS).as(TransitionSql.PENDING_UNTIL),
                     RESULT.as(TransitionSql.RESULT),
                     inline(0L).as(TransitionSql.ORDINALITY),
                     WORK.ENQUEUED_AT,
@@ -287,84 +314,6 @@ final class DecisionSql {
             DECISION.eq(inline(TransitionSql.text(Decision.CANCELED))),
             coalesce(DISPATCH.CANCEL_REQUESTED_AT, NOW))
         .otherwise(DISPATCH.CANCEL_REQUESTED_AT);
-  }
-
-  /**
-   * "Not applied" settles all unresolved permits. "Applied" settles only the latest, because the
-   * outcome of earlier attempts remains unknown.
-   */
-  private static CommonTableExpression<?> settlePermits() {
-    Condition isRefuted =
-        TRANSITION.output(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.NOT_APPLIED)));
-    Permit other = PERMIT.as("other");
-    Field<Integer> last =
-        field(
-            select(max(other.LEASE_GENERATION))
-                .from(other)
-                .where(other.SCOPE_KEY.eq(PERMIT.SCOPE_KEY))
-                .and(other.WORK_ID.eq(PERMIT.WORK_ID))
-                .and(other.STATE.eq(inline(PermitState.unresolved))));
-    return name("settled")
-        .as(
-            update(PERMIT)
-                .set(
-                    PERMIT.STATE,
-                    when(isRefuted, inline(PermitState.no_effect))
-                        .otherwise(inline(PermitState.applied)))
-                .set(PERMIT.SETTLED_AT, TRANSITION.output(TransitionSql.NOW))
-                .set(PERMIT.CODE, TRANSITION.output(TransitionSql.CODE))
-                .set(PERMIT.RESULT, TRANSITION.output(TransitionSql.RESULT))
-                .from(TRANSITION.output())
-                .where(isScope(PERMIT.SCOPE_KEY, TRANSITION.output(DISPATCH.SCOPE_KEY)))
-                .and(PERMIT.WORK_ID.eq(TRANSITION.output(DISPATCH.WORK_ID)))
-                .and(PERMIT.STATE.eq(inline(PermitState.unresolved)))
-                .and(isRefuted.or(isProven().and(PERMIT.LEASE_GENERATION.eq(last))))
-                .returning(PERMIT.WORK_ID));
-  }
-
-  /** Inserts a permit for a confirmed effect whose original permit was lost in a restore. */
-  private static CommonTableExpression<?> permitByEvidence() {
-    return name("recreated")
-        .as(
-            insertInto(
-                    PERMIT,
-                    PERMIT.SCOPE_KEY,
-                    PERMIT.WORK_ID,
-                    PERMIT.LEASE_GENERATION,
-                    PERMIT.ATTEMPT,
-                    PERMIT.EPOCH_NO,
-                    PERMIT.STATE,
-                    PERMIT.GRANTED_AT,
-                    PERMIT.SETTLED_AT,
-                    PERMIT.CODE,
-                    PERMIT.RESULT)
-                .select(
-                    select(
-                            TRANSITION.output(DISPATCH.SCOPE_KEY),
-                            TRANSITION.output(DISPATCH.WORK_ID),
-                            TRANSITION.output(DISPATCH.LEASE_GENERATION).plus(inline(1)),
-                            inline(0),
-                            CommandPreambleSql.ACTIVE_EPOCH,
-                            inline(PermitState.applied),
-                            TRANSITION.output(TransitionSql.NOW),
-                            TRANSITION.output(TransitionSql.NOW),
-                            TRANSITION.output(TransitionSql.CODE),
-                            TRANSITION.output(TransitionSql.RESULT))
-                        .from(TRANSITION.output())
-                        .where(isProven())
-                        .and(
-                            notExists(
-                                selectOne()
-                                    .from(PERMIT)
-                                    .where(
-                                        PERMIT.SCOPE_KEY.eq(TRANSITION.output(DISPATCH.SCOPE_KEY)))
-                                    .and(PERMIT.WORK_ID.eq(TRANSITION.output(DISPATCH.WORK_ID)))
-                                    .and(PERMIT.STATE.eq(inline(PermitState.unresolved))))))
-                .returning(PERMIT.WORK_ID));
-  }
-
-  private static Condition isProven() {
-    return TRANSITION.output(TransitionSql.EXIT).eq(inline(TransitionSql.text(Decision.APPLIED)));
   }
 
   private static Statement keep() {

@@ -118,6 +118,7 @@ final class DisableSql {
                 .from(CONTRACT)
                 .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
                 .and(DISPATCH.STATE.ne(inline(DispatchState.suspended)))
+                .andNot(condition(DISPATCH.CONFIRMED)) // succeeds when its lease ends
                 .and(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                 .returning(DISPATCH.WORK_ID, DISPATCH.LEASE_GENERATION, DISPATCH.DUE_AT));
   }

@@ -46,6 +46,11 @@ final class KnownResult {
     return result == null ? null : new KnownResult(encode(codec, result), codec.format()::equals);
   }
 
+  /** Wraps a result that a worker has already encoded in the job's format. */
+  static @Nullable KnownResult encoded(byte @Nullable [] bytes) {
+    return bytes == null ? null : new KnownResult(bytes, format -> true);
+  }
+
   private static Predicate<String> isNoneOf(Set<String> incompatible) {
     return format -> !format.equals(PayloadCodecs.NONE) && !incompatible.contains(format);
   }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.UUID;
@@ -12,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hasOldEpoch whether it is unfinished and has not been released since the last rotation
  * @param now the database time after locking
+ * @param hasLateEffect whether a stored outcome shows an effect that the job's state may not
+ *     reflect
  */
-record LockedWork(WorkView view, boolean hasOldEpoch, Instant now) {
+record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasLateEffect) {
 
   /** Returns why no attempt can start at the given time, or null if one can. */
   @Nullable Problem refusalToStartAt(Instant requested) {
@@ -55,5 +58,11 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now) {
   /** Whether the job is ready and waits for the start time that the application requested. */
   boolean isScheduled() {
     return view.state() == WorkState.READY && view.notBefore().filter(now::isBefore).isPresent();
+  }
+
+  /** Whether the job is pending, before or after its timeout. */
+  boolean awaitsOutcome() {
+    return view.state() == WorkState.PENDING
+        || view.suspendReason().orElse(null) == SuspendReason.AWAITING_OUTCOME;
   }
 }

@@ -25,6 +25,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
@@ -203,6 +204,7 @@ final class ReconciliationSql {
                 WORK.IDEMPOTENCY_KEY,
                 WORK.PROVIDER_KEY,
                 WORK.HEADERS,
+                LookupSql.REFERENCE,
                 DISPATCH.ATTEMPT,
                 DISPATCH.RECONCILE_COUNT,
                 DISPATCH.REVISION));

@@ -1,18 +1,26 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import java.util.Collections;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import javax.sql.DataSource;
 
 /** Records reconciler results as commands, using the runtime role. Thread-safe. */
 public final class ReconciliationWriter {
 
   private static final String ACTOR = "reconciler";
+
+  /** Refusals because the job has changed, which do not invalidate evidence of an effect. */
+  private static final Set<Problem> STALE =
+      Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 
   private final StoreIdentity store;
   private final DataSource runtime;
@@ -36,15 +44,22 @@ public final class ReconciliationWriter {
             .commandId(ACTOR + ":" + work.revision());
     CommandSpec spec =
         CommandSpec.resolve(
-            CommandKind.RECONCILE,
-            evidence.isApplied(),
-            KnownResult.of(evidence, contract.resultCodec()));
-    return new CommandBatch(
-            store,
-            spec,
-            audit,
-            work.scope(),
-            Map.of(work.workId(), OptionalLong.of(work.revision())))
-        .execute(runtime);
+            CommandKind.RECONCILE, evidence, KnownResult.of(evidence, contract.resultCodec()));
+    CommandResult result =
+        new CommandBatch(
+                store,
+                spec,
+                audit,
+                work.scope(),
+                Map.of(work.workId(), OptionalLong.of(work.revision())))
+            .execute(runtime);
+    if (evidence.isApplied() && !Collections.disjoint(result.refused().keySet(), STALE)) {
+      Outcome outcome = Outcome.of(ACTOR, work.reference().orElse(null), evidence, spec.result());
+      if (new OutcomeRecorder(store, work.scope(), outcome).record(runtime, work.workId())
+          == OutcomeStatus.COMPLETED) {
+        return CommandResult.of(1, Map.of());
+      }
+    }
+    return result;
   }
 }

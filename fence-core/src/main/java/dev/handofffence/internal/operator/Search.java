@@ -57,7 +57,7 @@ final class Search {
     return switch (filter.state().get()) {
       case READY -> Source.UNFINISHED;
       case LEASED -> Source.LEASED;
-      case SUSPENDED -> Source.SUSPENDED;
+      case PENDING, SUSPENDED -> Source.SUSPENDED;
       case FAILED, CANCELED -> Source.WITHOUT_EFFECT;
       case SUCCEEDED -> Source.SUCCEEDED;
     };

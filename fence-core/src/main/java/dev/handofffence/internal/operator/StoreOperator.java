@@ -25,6 +25,7 @@ import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkDetails;
@@ -168,6 +169,33 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
+  public List<WorkConflict> conflicts() {
+    store();
+    return query(ConflictSql.LIST, new Binds()).of(ConflictSql.CONFLICTS).map(ConflictSql::read);
+  }
+
+  @Override
+  public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
+    UUID id = conflict.work().workId();
+    if (dryRun) {
+      return conflicts().stream()
+          .anyMatch(open -> open.work().workId().equals(id) && open.number() == conflict.number());
+    }
+    store();
+    Binds binds =
+        new Command(CommandKind.ACKNOWLEDGE, conflict.work().scope(), complete(audit), "")
+            .binds(List.of(id))
+            .set(CommandPreambleSql.WORK_ID, id)
+            .set(OutcomeSql.ENTRY, conflict.number());
+    RoundTrip acknowledge =
+        new RoundTrip().add(CommandSql.BEGIN, binds).add(ConflictSql.ACKNOWLEDGE, binds);
+    return AutocommitConnection.with(
+        dataSource,
+        "Acknowledging a conflict",
+        connection -> !acknowledge.send(connection, null).of(ConflictSql.DELETED).isEmpty());
+  }
+
+  @Override
   public CommandResult retry(WorkFilter filter, AuditInfo audit) {
     return execute(CommandSpec.retry(filter), filter, audit);
   }
@@ -196,11 +224,11 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
     if (evidence.isUnknown()) {
-      throw Arguments.invalid("evidence must be applied() or notApplied(), but was unknown()");
+      throw Arguments.invalid(
+          "evidence must be applied(), notApplied() or rejected(), but was unknown()");
     }
     KnownResult result = KnownResult.of(evidence, this::isJson);
-    return execute(
-        CommandSpec.resolve(CommandKind.RESOLVE, evidence.isApplied(), result), filter, audit);
+    return execute(CommandSpec.resolve(CommandKind.RESOLVE, evidence, result), filter, audit);
   }
 
   private boolean isJson(String text) {

@@ -2,10 +2,13 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
@@ -32,6 +35,7 @@ import org.jooq.Field;
 import org.jooq.Record;
 import org.jooq.Select;
 import org.jooq.TableField;
+import org.jooq.impl.SQLDataType;
 
 /** Reads the most recent permits and history entries of a job. */
 final class WorkDetailsSql {
@@ -47,6 +51,17 @@ final class WorkDetailsSql {
                           PERMIT.SCOPE_KEY, PERMIT.WORK_ID, PERMIT.LEASE_GENERATION)))
           .as("handed_off_at");
 
+  private static final Field<Integer> NUMBER =
+      rowNumber().over().orderBy(PERMIT.LEASE_GENERATION).as("number");
+  private static final Field<String> WORKER_NAME =
+      coalesce(
+              field(
+                  select(WORKER.DISPLAY_NAME)
+                      .from(WORKER)
+                      .where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER))),
+              PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB))
+          .as("worker");
+
   static final Statement PERMITS =
       Statement.ofRows(
           lastOf(
@@ -54,7 +69,10 @@ final class WorkDetailsSql {
               PERMIT.WORK_ID,
               List.of(PERMIT.LEASE_GENERATION),
               List.of(
-                  PERMIT.ATTEMPT,
+                  NUMBER,
+                  WORKER_NAME,
+                  PERMIT.CODE,
+                  PERMIT.REFERENCE,
                   PERMIT.STATE,
                   PERMIT.GRANTED_AT,
                   HANDED_OFF_AT,
@@ -95,12 +113,15 @@ final class WorkDetailsSql {
 
   private static PermitView permit(Row row) {
     return new PermitView(
-        row.get(PERMIT.ATTEMPT),
+        row.get(NUMBER),
         row.get(PERMIT.LEASE_GENERATION),
         PermitState.valueOf(row.get(PERMIT.STATE).name().toUpperCase(Locale.ROOT)),
         row.get(PERMIT.GRANTED_AT),
         Optional.ofNullable(row.get(HANDED_OFF_AT)),
-        Optional.ofNullable(row.get(PERMIT.SETTLED_AT)));
+        Optional.ofNullable(row.get(PERMIT.SETTLED_AT)),
+        Optional.ofNullable(row.get(PERMIT.CODE)),
+        Optional.ofNullable(row.get(PERMIT.REFERENCE)),
+        Optional.ofNullable(row.get(WORKER_NAME)));
   }
 
   private static WorkHistoryEntry entry(Row row) {

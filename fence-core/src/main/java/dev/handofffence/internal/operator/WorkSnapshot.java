@@ -26,6 +26,7 @@ record WorkSnapshot(
     int attempt,
     int maxAttempts,
     boolean ambiguous,
+    boolean rejected,
     Instant enqueuedAt,
     Instant changedAt,
     Optional<Instant> dueAt,

@@ -42,7 +42,10 @@ final class WorkViewSql {
       coalesce(
               WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
-              field(last(coalesce(PERMIT.SETTLED_AT, PERMIT.GRANTED_AT), noCondition())),
+              field(
+                  last(
+                      coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
+                      noCondition())),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
@@ -71,6 +74,7 @@ final class WorkViewSql {
           WORK_STATE.REVISION,
           WORK_STATE.ATTEMPT,
           WORK_STATE.AMBIGUOUS,
+          WORK_STATE.REJECTED,
           WORK_STATE.ENQUEUED_AT,
           CHANGED_AT,
           WORK_STATE.DUE_AT,
@@ -107,7 +111,8 @@ final class WorkViewSql {
 
   static WorkView view(Row row) {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
-    boolean runs = state == WorkState.READY || state == WorkState.LEASED;
+    boolean runs =
+        state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
     return new WorkSnapshot(
         row.get(WORK_STATE.WORK_ID),
         row.get(WORK_STATE.PROVIDER_KEY),
@@ -120,12 +125,14 @@ final class WorkViewSql {
         row.get(CONTRACT.RESULT_FORMAT),
         state,
         Optional.ofNullable(row.get(WORK_STATE.REASON))
+            .filter(reason -> state == WorkState.SUSPENDED)
             .map(reason -> SuspendReason.valueOf(reason.toUpperCase(Locale.ROOT))),
         Optional.ofNullable(row.get(CODE)),
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
         row.get(CONTRACT.MAX_ATTEMPTS),
         Boolean.TRUE.equals(row.get(WORK_STATE.AMBIGUOUS)),
+        row.get(WORK_STATE.REJECTED),
         row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> runs),

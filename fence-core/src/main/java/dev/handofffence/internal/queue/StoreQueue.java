@@ -1,6 +1,10 @@
 package dev.handofffence.internal.queue;
 
+import static dev.handofffence.generated.Tables.WORK_STATE;
+
 import dev.handofffence.EnqueueResult;
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
 import dev.handofffence.RescheduleResult;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
@@ -8,6 +12,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.operator.ApplicationCommands;
+import dev.handofffence.internal.operator.OutcomeRecorder;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
@@ -155,6 +160,28 @@ public final class StoreQueue implements WorkQueue {
               ? RescheduleResult.NOT_FOUND
               : new ApplicationCommands(connection, context.store(), scope)
                   .reschedule(id.get(), startTime);
+        });
+  }
+
+  @Override
+  public <R> OutcomeStatus complete(
+      WorkContract<?, R> contract, String key, String reference, Evidence<R> evidence) {
+    OutcomeRecorder recorder =
+        OutcomeRecorder.of(
+            context.store(),
+            scope,
+            reference,
+            evidence,
+            contract.resultCodec(),
+            context.maxPayloadBytes());
+    return transactions.write(
+        "Completing a job",
+        scope,
+        connection -> {
+          Optional<Row> found = row(connection, contract, key);
+          return found.isEmpty()
+              ? OutcomeStatus.NOT_FOUND
+              : recorder.record(connection, found.get().get(WORK_STATE.WORK_ID));
         });
   }
 

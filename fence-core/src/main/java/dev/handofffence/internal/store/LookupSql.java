@@ -64,6 +64,15 @@ public final class LookupSql {
                       .limit(inline(1))))
           .as("code");
 
+  /** The last pending operation of the job in {@code work}. */
+  public static final Field<String> REFERENCE =
+      field(
+              ofPermits(PERMIT.REFERENCE)
+                  .and(PERMIT.REFERENCE.isNotNull())
+                  .orderBy(PERMIT.LEASE_GENERATION.desc())
+                  .limit(inline(1)))
+          .as("reference");
+
   private static final Statement FIND =
       Statement.ofRows(
           of(
@@ -125,7 +134,8 @@ public final class LookupSql {
             CONTRACT.PAYLOAD_FORMAT,
             CONTRACT.RESULT_FORMAT,
             RESULT,
-            CODE)
+            CODE,
+            REFERENCE)
         .from(WORK)
         .join(WORK_STATE)
         .on(WORK_STATE.SCOPE_KEY.eq(WORK.SCOPE_KEY))

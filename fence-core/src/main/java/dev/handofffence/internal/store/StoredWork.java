@@ -23,7 +23,8 @@ public record StoredWork<P, R>(
     Optional<String> code,
     int attempt,
     Optional<Instant> dueAt,
-    Map<String, String> headers)
+    Map<String, String> headers,
+    Optional<String> reference)
     implements Work<P, R> {
 
   @Override

@@ -43,7 +43,8 @@ public final class WorkReader {
         Optional.ofNullable(row.get(LookupSql.CODE)).filter(code -> state != WorkState.SUCCEEDED),
         row.get(WORK_STATE.ATTEMPT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> state == WorkState.READY),
-        Headers.of(row.get(WORK.HEADERS)));
+        Headers.of(row.get(WORK.HEADERS)),
+        Optional.ofNullable(row.get(LookupSql.REFERENCE)));
   }
 
   /**

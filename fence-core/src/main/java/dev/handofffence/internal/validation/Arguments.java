@@ -64,6 +64,14 @@ public final class Arguments {
     return value;
   }
 
+  /** Checks a provider's operation ID. */
+  public static String reference(String value) {
+    if (length("reference", value, 1, 255).chars().anyMatch(Character::isISOControl)) {
+      throw invalid("reference must not contain control characters");
+    }
+    return value;
+  }
+
   /** Returns a DUR100 exception. The message should name the parameter and the rule. */
   public static FenceException invalid(String message) {
     return new FenceException(Problem.INVALID_REQUEST, message);

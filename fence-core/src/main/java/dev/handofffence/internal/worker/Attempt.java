@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.ClaimedWork;
@@ -67,6 +68,7 @@ final class Attempt {
   private @Nullable String code = "executor_exception";
   private byte @Nullable [] result;
   private @Nullable Duration delay;
+  private @Nullable String reference;
 
   /**
    * Creates an attempt for a new claim.
@@ -250,6 +252,11 @@ final class Attempt {
                     each));
   }
 
+  void setPending(WorkExit.Pending<?> pending) {
+    setDelayedOutcome(Exit.PENDING, "pending", pending.timeout());
+    reference = pending.reference();
+  }
+
   /** Returns true for the first caller only. */
   synchronized boolean close() {
     boolean isFirst = !closed;
@@ -268,7 +275,8 @@ final class Attempt {
     }
     boolean counts = sent && hasProvider() && exit != Exit.CLAIM_RELEASED;
     return counts
-        ? new ProviderResponse(claim(), exit == Exit.RETRY || exit == Exit.UNKNOWN, null)
+        ? new ProviderResponse(
+            claim(), exit == Exit.RETRY || exit == Exit.UNKNOWN || exit == Exit.RECONCILE, null)
         : null;
   }
 
@@ -277,7 +285,7 @@ final class Attempt {
   }
 
   AttemptOutcome outcome() {
-    return new AttemptOutcome(claim(), exit, code, result, delay);
+    return new AttemptOutcome(claim(), exit, code, result, delay, reference);
   }
 
   /**

@@ -1,9 +1,7 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.Problem;
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -90,7 +88,7 @@ final class Invoker {
     events.started(attempt);
     try {
       WorkExit<R> exit = call.invocation.run(() -> contract.executor().execute(call.work));
-      applyExit(attempt, contract.definition(), exit, call.invocation);
+      applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       ambiguous(attempt, "executor_interrupted", e);
@@ -178,20 +176,8 @@ final class Invoker {
   }
 
   private <R> void applyExit(
-      Attempt attempt,
-      WorkContract<?, R> definition,
-      @Nullable WorkExit<R> exit,
-      Invocation invocation) {
-    if (exit instanceof WorkExit.Succeeded<R>
-        && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT
-        && !invocation.hasCommittedHandoff()) {
-      LOG.error(
-          "Job {} of contract {}: {}",
-          attempt.workId(),
-          definition,
-          new FenceException(Problem.HANDOFF_MISSING).getMessage());
-      attempt.setOutcome(Exit.UNKNOWN, Problem.HANDOFF_MISSING.code(), null);
-    } else if (exit instanceof WorkExit.Succeeded<R> succeeded) {
+      Attempt attempt, WorkContract<?, R> definition, @Nullable WorkExit<R> exit) {
+    if (exit instanceof WorkExit.Succeeded<R> succeeded) {
       succeeded(attempt, definition, succeeded.result());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
       attempt.setOutcome(
@@ -204,6 +190,12 @@ final class Invoker {
       attempt.setOutcome(Exit.NO_EFFECT, failed.code(), null);
     } else if (exit instanceof WorkExit.Ambiguous<R> ambiguous) {
       attempt.setOutcome(Exit.UNKNOWN, ambiguous.code(), null);
+    } else if (exit instanceof WorkExit.Rejected<R> rejected) {
+      attempt.setOutcome(Exit.REJECTED, rejected.code(), null);
+    } else if (exit instanceof WorkExit.Reconcile<R> reconcile) {
+      attempt.setOutcome(Exit.RECONCILE, reconcile.code(), null);
+    } else if (exit instanceof WorkExit.Pending<R> pending) {
+      attempt.setPending(pending);
     } else {
       attempt.setOutcome(Exit.UNKNOWN, "no_exit", null);
     }
@@ -214,12 +206,14 @@ final class Invoker {
     return attempt.token().isCancelled() && !attempt.timeout().isCancelled();
   }
 
-  /** The outcome is ambiguous if the contract requires a result and it cannot be stored. */
+  /**
+   * If the result cannot be stored, the job succeeds without it, and the history has the reason.
+   */
   private <R> void succeeded(Attempt attempt, WorkContract<?, R> definition, @Nullable R result) {
     if (!definition.hasResult() || !hasResult(attempt.terms())) {
       attempt.setOutcome(Exit.SUCCEEDED, null, null);
     } else if (result == null) {
-      attempt.setOutcome(Exit.UNKNOWN, "result_missing", null);
+      attempt.setOutcome(Exit.SUCCEEDED, "result_missing", null);
     } else {
       encodeResult(attempt, definition.resultCodec(), result);
     }
@@ -236,10 +230,14 @@ final class Invoker {
             attempt.workId(),
             bytes.length,
             maxResultBytes);
-        attempt.setOutcome(Exit.UNKNOWN, "result_too_large", null);
+        attempt.setOutcome(Exit.SUCCEEDED, "result_too_large", null);
       }
     } catch (Throwable e) { // including Errors: the effect has happened
-      ambiguous(attempt, "result_unencodable", e);
+      attempt.setOutcome(Exit.SUCCEEDED, "result_unencodable", null);
+      LOG.warn(
+          "Job {} succeeded without its result: result_unencodable, {}",
+          attempt.workId(),
+          Failures.describe(e));
     }
   }
 

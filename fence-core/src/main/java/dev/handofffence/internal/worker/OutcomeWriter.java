@@ -9,6 +9,7 @@ import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.ErrorSql;
+import dev.handofffence.internal.operator.OutcomeRecorder;
 import dev.handofffence.internal.thread.Threads;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -191,7 +192,8 @@ final class OutcomeWriter {
     try {
       recorded(
           attempt,
-          connection.inOneRoundTrip(c -> leases.finishOne(c, attempt.outcome(), LOCK_TIMEOUT)));
+          connection.inOneRoundTrip(
+              c -> OutcomeRecorder.finish(leases, c, attempt.outcome(), LOCK_TIMEOUT)));
       retries.remove(retry);
     } catch (UnusableStoreException e) { // this worker can no longer record any outcome
       giveUp(HealthIssue.of(e), any -> true);

@@ -128,7 +128,8 @@ final class ReconcilerCall {
         Optional.empty(),
         work.attempt(),
         Optional.empty(),
-        work.headers());
+        work.headers(),
+        work.reference());
   }
 
   private void failed(String reason) {

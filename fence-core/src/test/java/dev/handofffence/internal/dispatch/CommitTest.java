@@ -180,14 +180,14 @@ class CommitTest {
           "UPDATE durable.dispatch SET deadline_at = clock_timestamp() WHERE work_id = '"
               + work
               + "'");
-      var outcome = worker.finishInBackground(claim, Exit.SUCCEEDED);
+      var outcome = worker.finishInBackground(claim, Exit.RETRY);
       worker.awaitBlockedBy(handoff);
       handoff.commit();
 
-      assertThat(outcome.result()).isEqualTo(NextState.SUSPENDED);
+      assertThat(outcome.result()).isEqualTo(NextState.FAILED);
     }
-    assertThat(store.permits(work)).isEqualTo("unresolved");
-    assertThat(store.history(work)).contains("unresolved:succeeded_after_deadline");
+    assertThat(store.permits(work)).isEqualTo("no_effect");
+    assertThat(store.history(work)).contains("failed:code");
   }
 
   @Test

@@ -86,10 +86,10 @@ class LateOutcomeTest {
     UUID work = write();
     Claim claim = worker.claim(work);
     store.passDeadline(work);
-    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
     String before = store.everythingOf(work);
 
-    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUSPENDED);
+    assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
 
     assertThat(store.everythingOf(work)).isEqualTo(before);
   }
@@ -109,7 +109,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void lateSuccess_changesNothingButTheHistory() throws SQLException {
+  void lateSuccess_keepsTheCurrentLease() throws SQLException {
     UUID work = write();
     Claim claim = takenOver(work);
 

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.dispatch;
 
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Creates attempt outcomes for tests. */
@@ -13,5 +14,9 @@ public final class Outcomes {
 
   public static AttemptOutcome of(Claim claim, Exit exit, String code) {
     return new AttemptOutcome(claim, exit, code, null);
+  }
+
+  public static AttemptOutcome pending(Claim claim) {
+    return new AttemptOutcome(claim, Exit.PENDING, "pending", null, Duration.ofDays(1), "pi_1");
   }
 }

@@ -4,6 +4,7 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.internal.operator.OutcomeRecorder;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -86,7 +87,7 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   NextState finishOne(Claim claim, Exit exit) throws SQLException {
-    return leases.finishOne(connection, outcome(claim, exit), TIMEOUT);
+    return OutcomeRecorder.finish(leases, connection, outcome(claim, exit), TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */
@@ -100,6 +101,9 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   static AttemptOutcome outcome(Claim claim, Exit exit) {
+    if (exit == Exit.PENDING) {
+      return Outcomes.pending(claim);
+    }
     return exit == Exit.SUCCEEDED
         ? Outcomes.succeeded(claim, new byte[] {'x'})
         : Outcomes.of(claim, exit, "code");

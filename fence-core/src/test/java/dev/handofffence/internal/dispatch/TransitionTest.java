@@ -29,11 +29,16 @@ class TransitionTest {
    */
   private static final String TABLE =
       """
-      SUCCEEDED   in-time                             -> applied    succeeded
+      SUCCEEDED                                         -> applied    succeeded
+      PENDING                                           -> unresolved pending/awaiting_outcome
 
-      SUCCEEDED   reconcile                           -> unresolved suspended/reconciliation_required
-      SUCCEEDED   manual                              -> unresolved suspended/manual_resolution
-      SUCCEEDED                                       -> unresolved suspended/ambiguous_outcome
+      RECONCILE manual                                  -> unresolved suspended/manual_resolution
+      RECONCILE                                         -> unresolved suspended/reconciliation_required
+
+      REJECTED PROVIDER_KEYED canceled                  -> no_effect  canceled
+      REJECTED PROVIDER_KEYED                           -> no_effect  failed
+      REJECTED no-doubt canceled                        -> no_effect  canceled
+      REJECTED no-doubt                                 -> no_effect  failed
 
       UNKNOWN     reconcile                           -> unresolved suspended/reconciliation_required
       UNKNOWN     manual                              -> unresolved suspended/manual_resolution
@@ -131,7 +136,7 @@ class TransitionTest {
     return claimed.stream().map(ClaimedWork::claim).toList();
   }
 
-  /** Records one batch, then individually records the skipped successes after the deadline. */
+  /** Records one batch, then individually records the skipped outcomes. */
   private static void finishBatch(SteppedWorker worker, Exit exit, List<Claim> claims)
       throws SQLException {
     if (exit == Exit.LOST) {
@@ -206,8 +211,9 @@ class TransitionTest {
             case MANUAL_RESOLUTION -> "manual";
           };
       return Arrays.asList(
-          exit.name(),
+          exit == Exit.SNOOZED || exit == Exit.THROTTLED ? "POSTPONED" : exit.name(),
           "any",
+          safety.name(),
           policy,
           isAmbiguous ? "doubt" : "no-doubt",
           isCanceled ? "canceled" : "not-canceled",

@@ -16,6 +16,10 @@ enum Action {
   POSTPONE(Exit.POSTPONED),
   DECLINE(Exit.UNAVAILABLE),
   END_UNKNOWN(Exit.UNKNOWN),
+  REJECT(Exit.REJECTED),
+  END_PENDING(Exit.PENDING),
+  /** A webhook reports a success. */
+  COMPLETE,
   /** The holder of the last claim, which is no longer current, reports that nothing was sent. */
   REPORT_LATE,
   SETTLE_OVERDUE,
@@ -56,6 +60,7 @@ enum Action {
       case DEADLINE_PASSES -> !t.hasEnded() && !t.deadlinePassed;
       case ROTATE_EPOCH -> !t.isOfOlderEpoch();
       case DISABLE_SCOPE -> !t.scopeDisabled;
+      case COMPLETE -> !t.hasEnded() && !t.confirmed;
       default -> exit == null || isClaimed;
     };
   }
@@ -64,7 +69,7 @@ enum Action {
   String on(Tables t, Transitions transitions) {
     if (exit != null) {
       transitions.end(t, exit);
-      return state(t);
+      return t.reason == Tables.Reason.AWAITING_OUTCOME ? "pending" : state(t);
     }
     switch (this) {
       case CLAIM -> {
@@ -85,6 +90,10 @@ enum Action {
         transitions.reportLate(t, t.lastPermit());
         return "late";
       }
+      case COMPLETE -> {
+        transitions.confirm(t);
+        return t.hasEnded() ? "completed" : "recorded";
+      }
       case SETTLE_OVERDUE -> {
         if (!transitions.isOverdue(t)) {
           return NOTHING;
@@ -104,7 +113,7 @@ enum Action {
       case DISABLE_SCOPE -> {
         boolean isSuspended = t.dispatch == Dispatch.READY || t.dispatch == Dispatch.LEASED;
         transitions.disableScope(t);
-        return isSuspended ? "1" : "0";
+        return isSuspended && !t.confirmed ? "1" : "0";
       }
       case ROTATE_EPOCH -> t.epoch++;
       case LEASE_ENDS -> t.leaseEnded = true;
@@ -127,6 +136,8 @@ enum Action {
       return "work_terminal";
     } else if (t.dispatch != Dispatch.LEASED || t.isOfOlderEpoch()) {
       return "claim_lost";
+    } else if (t.confirmed) {
+      return "effect_confirmed";
     } else if (t.cancelRequested) {
       return "cancellation_requested";
     } else if (t.leaseEnded) {

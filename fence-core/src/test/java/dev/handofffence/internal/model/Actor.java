@@ -67,7 +67,7 @@ final class Actor {
   void visitWorker(Bits bits) {
     visit(bits);
     generation = bits.number(generation, 3);
-    exit = bits.constant(exit, EXITS, 3);
+    exit = bits.constant(exit, EXITS, 4);
     isForgotten = bits.flag(isForgotten);
   }
 

@@ -14,6 +14,8 @@ enum Exit {
   POSTPONED("releases a job that it is still running", Permit.NO_EFFECT, true),
   /** The worker cannot read the payload or build the executor. */
   UNAVAILABLE("releases a job that it cannot decode", Permit.NO_EFFECT, true),
+  REJECTED("reports a final rejection", Permit.NO_EFFECT, false),
+  PENDING("reports a pending outcome", Permit.UNRESOLVED, false),
   UNKNOWN("reports an ambiguous outcome", Permit.UNRESOLVED, false),
   /** The lease expired without an outcome. */
   LOST("records no outcome", Permit.UNRESOLVED, false);

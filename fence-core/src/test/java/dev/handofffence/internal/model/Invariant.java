@@ -14,7 +14,7 @@ enum Invariant {
   COMMITTED_IS_TRUE("an effect whose handoff is not in the ledger"),
   ENDED_WITHOUT_EFFECT("failed or canceled, and there is an effect"),
   SUCCEEDED_WITH_EFFECT("succeeded, and there is not one effect with one applied permit"),
-  SUCCEEDED_IN_TIME("an ordinary success after the deadline"),
+  SUCCESS_IS_KEPT("a reported success was discarded"),
   CLAIMED_ONLY_WHEN_DUE("a permit after the deadline"),
   CANCELED_IS_NOT_CLAIMED("a permit of a job whose cancellation had been confirmed"),
   DISABLED_DOES_NOT_RUN("a job that can run in a disabled scope"),
@@ -47,7 +47,9 @@ enum Invariant {
     if (now.hasSucceeded() && (s.effects == 0 || applied(now) != 1)) {
       return SUCCEEDED_WITH_EFFECT;
     }
-    if (now.scopeDisabled && (now.dispatch == Dispatch.READY || now.dispatch == Dispatch.LEASED)) {
+    if (now.scopeDisabled
+        && (now.dispatch == Dispatch.READY || now.dispatch == Dispatch.LEASED)
+        && !now.confirmed) {
       return DISABLED_DOES_NOT_RUN;
     }
     boolean acknowledgmentsHold =

@@ -23,6 +23,7 @@ import dev.handofffence.internal.dispatch.PartitionCursor;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
 import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.operator.OutcomeRecorder;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
@@ -146,7 +147,18 @@ final class Library implements AutoCloseable {
         return handOff(claim(work, t.lastPermit()));
       }
       case REPORT_LATE -> {
-        return text(leases.finishOne(runtime, report(work, t.lastPermit(), Exit.RETRY), TIMEOUT));
+        return text(
+            OutcomeRecorder.finish(
+                leases, runtime, report(work, t.lastPermit(), Exit.RETRY), TIMEOUT));
+      }
+      case COMPLETE -> {
+        String key = operator.list(about(work.scope, work.id), 1).get(0).key();
+        return store
+            .queue(new SingleConnectionDataSource(runtime, true))
+            .scope(work.scope)
+            .complete(definition, key, "webhook", Evidence.applied("a receipt"))
+            .name()
+            .toLowerCase(Locale.ROOT);
       }
       case SETTLE_OVERDUE -> {
         LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
@@ -217,6 +229,9 @@ final class Library implements AutoCloseable {
 
   private AttemptOutcome report(Subject work, int generation, Exit exit) {
     Claim claim = claim(work, generation);
+    if (exit == Exit.PENDING) {
+      return Outcomes.pending(claim);
+    }
     return exit == Exit.SUCCEEDED
         ? Outcomes.succeeded(claim, new byte[] {1})
         : Outcomes.of(
@@ -228,7 +243,7 @@ final class Library implements AutoCloseable {
   /** Records the outcome, individually if the batch skips it. */
   private String end(AttemptOutcome report) throws SQLException {
     NextState next = leases.finish(runtime, List.of(report), List.of(), List.of()).get(0);
-    return text(next == null ? leases.finishOne(runtime, report, TIMEOUT) : next);
+    return text(next == null ? OutcomeRecorder.finish( leases,runtime, report, TIMEOUT) : next);
   }
 
   private CommandResult decide(Action act, Subject work, Tables t) {

@@ -26,7 +26,7 @@ enum Rule {
   // Section 4: job lifecycle
   PERMIT_IS_CONFIRMED("An executor runs only after the commit of its permit was confirmed."),
   CLAIM_BEFORE_DEADLINE("A job past its deadline is not claimed."),
-  SUCCESS_BEFORE_DEADLINE("A success needs a deadline that has not passed."),
+  LATE_SUCCESS_COUNTS("A success that arrives after a takeover finishes the job."),
   OUTCOME_NAMES_ITS_CLAIM("An outcome or release must match the exact claim."),
   RELEASE_IS_FINAL("A released job is not started, even if the release fails to commit."),
   RELEASE_IS_FREE("Releasing a claim costs no attempt."),

@@ -30,6 +30,7 @@ final class Tables {
     RECONCILIATION_REQUIRED,
     MANUAL_RESOLUTION,
     CONTRACT_UNAVAILABLE,
+    AWAITING_OUTCOME,
     SCOPE_DISABLED
   }
 
@@ -65,6 +66,9 @@ final class Tables {
   int declined;
   boolean cancelRequested;
   boolean ambiguous;
+
+  /** A success arrived during the current lease. */
+  boolean confirmed;
 
   /** Expiry depends on time, so it is not stored and survives a crash. */
   boolean leaseEnded;
@@ -109,6 +113,7 @@ final class Tables {
     copy.declined = declined;
     copy.cancelRequested = cancelRequested;
     copy.ambiguous = ambiguous;
+    copy.confirmed = confirmed;
     copy.leaseEnded = leaseEnded;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
@@ -127,13 +132,16 @@ final class Tables {
     work = bits.constant(work, JOBS, 2);
     dispatch = bits.constant(dispatch, DISPATCHES, 2);
     boolean isUnavailable = bits.flag(reason == Reason.CONTRACT_UNAVAILABLE);
-    reason = isUnavailable ? Reason.CONTRACT_UNAVAILABLE : Reason.NONE;
+    Reason other =
+        bits.flag(reason == Reason.AWAITING_OUTCOME) ? Reason.AWAITING_OUTCOME : Reason.NONE;
+    reason = isUnavailable ? Reason.CONTRACT_UNAVAILABLE : other;
     dispatchEpoch = bits.number(dispatchEpoch, 1);
     generation = bits.number(generation, 3);
     attempt = bits.number(attempt, 3);
     lastAttempt = bits.number(lastAttempt, 3);
     cancelRequested = bits.flag(cancelRequested);
     ambiguous = bits.flag(ambiguous);
+    confirmed = bits.flag(confirmed);
     for (int g = 1; g < permits.length; g++) {
       permits[g] = bits.constant(permits[g], PERMITS, 3);
     }
@@ -160,6 +168,7 @@ final class Tables {
   /** Whether a handoff of this claim may commit. */
   boolean allowsEffect(Actor worker) {
     return isLeasedTo(worker)
+        && !confirmed
         && !cancelRequested
         && !scopeDisabled
         && !leaseEnded
@@ -218,6 +227,6 @@ final class Tables {
   /** Returns a key that is equal for states with the same future behavior. */
   String situation() {
     String rows = toString().replaceFirst(" revision \\d+", "");
-    return rows + hasHandoff() + leaseEnded + deadlinePassed + scopeDisabled;
+    return rows + hasHandoff() + confirmed + leaseEnded + deadlinePassed + scopeDisabled;
   }
 }

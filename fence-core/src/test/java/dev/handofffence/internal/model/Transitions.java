@@ -59,14 +59,17 @@ final class Transitions {
 
   /** Ends the claim that the dispatch row names. */
   void end(Tables t, Exit exit) {
-    boolean isLate = t.deadlinePassed && has(Rule.SUCCESS_BEFORE_DEADLINE);
-    Permit permit = exit == Exit.SUCCEEDED && isLate ? Permit.UNRESOLVED : exit.permit;
+
+    Permit permit = exit.permit;
     if (exit == Exit.LOST) {
       permit = lostPermit(t);
     }
     t.permits[t.generation] = permit;
     if (permit == Permit.APPLIED) {
       removeDispatch(t);
+      return;
+    } else if (t.confirmed) {
+      proveApplied(t);
       return;
     }
     boolean isLost = exit == Exit.LOST && t.lost < MAX_LOST_LEASES && has(Rule.LOST_CLAIM_IS_FREE);
@@ -75,7 +78,34 @@ final class Transitions {
     t.lost += isLost ? 1 : 0;
     t.declined = exit == Exit.UNAVAILABLE ? t.declined + 1 : 0;
     t.ambiguous = permit == Permit.UNRESOLVED || (t.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
-    follow(t, exit != Exit.NO_EFFECT);
+    if (exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED) {
+      refuteAll(t);
+    }
+    if (exit == Exit.PENDING) {
+      writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
+    } else {
+      follow(t, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
+    }
+  }
+
+  /** Records a success from a webhook or a stale claim. */
+  void confirm(Tables t) {
+    if (t.dispatch == LEASED) {
+      t.confirmed = true;
+      t.ambiguous = true;
+      t.revision++;
+    } else if (t.dispatch != ABSENT) {
+      proveApplied(t);
+    }
+  }
+
+  private static void refuteAll(Tables t) {
+    for (int g = 1; g <= t.generation; g++) {
+      if (t.permits[g] == Permit.UNRESOLVED) {
+        t.permits[g] = Permit.NO_EFFECT;
+      }
+    }
+    t.ambiguous = false;
   }
 
   /** Returns the permit state of a claim that ends without an outcome. */
@@ -125,7 +155,7 @@ final class Transitions {
   void cancel(Tables t) {
     t.cancelRequested = true;
     takeOver(t, true);
-    if (t.dispatch == LEASED) {
+    if (t.dispatch == LEASED || t.reason == Reason.AWAITING_OUTCOME) {
       t.revision++;
     } else {
       decide(t, false);
@@ -134,6 +164,9 @@ final class Transitions {
 
   void disableScope(Tables t) {
     t.scopeDisabled = true;
+    if (t.confirmed) {
+      return;
+    }
     if (t.dispatch == LEASED) {
       t.permits[t.generation] = lostPermit(t);
       t.ambiguous = t.permits[t.generation] == Permit.UNRESOLVED;
@@ -164,10 +197,9 @@ final class Transitions {
     }
   }
 
-  /** Returns whether the job can be resolved. A ready job of an older epoch counts as suspended. */
+  /** Returns whether the job can be resolved. */
   boolean mayProve(Tables t) {
-    return isAmbiguous(t)
-        && (t.dispatch == SUSPENDED || (t.dispatch == READY && t.isOfOlderEpoch()));
+    return isAmbiguous(t) && (t.dispatch == SUSPENDED || t.dispatch == READY);
   }
 
   /** Records the effect on the last unresolved permit, or on a new one. */
@@ -183,13 +215,8 @@ final class Transitions {
   /** No effect happened, and none can happen any more. */
   void proveNotApplied(Tables t) {
     t.windowPassed = false;
-    for (int g = 1; g <= t.generation; g++) {
-      if (t.permits[g] == Permit.UNRESOLVED) {
-        t.permits[g] = Permit.NO_EFFECT;
-      }
-    }
+    refuteAll(t);
     t.dispatchEpoch = t.epoch;
-    t.ambiguous = false;
     if (contract.safety() == Safety.MANUAL_RESOLUTION && !t.scopeDisabled && !t.cancelRequested) {
       t.declined = 0;
       writeDispatch(t, SUSPENDED, Reason.MANUAL_RESOLUTION);
@@ -199,7 +226,8 @@ final class Transitions {
   }
 
   boolean mayRetry(Tables t) {
-    boolean isOpen = t.dispatch == READY || t.dispatch == SUSPENDED;
+    boolean isOpen =
+        t.dispatch == READY || (t.dispatch == SUSPENDED && t.reason != Reason.AWAITING_OUTCOME);
     boolean isRepeatable = contract.repeats() || !has(Rule.RETRY_ONLY_IF_SAFE);
     return !t.scopeDisabled
         && !t.deadlinePassed
@@ -278,6 +306,7 @@ final class Transitions {
     t.lost = 0;
     t.declined = 0;
     t.cancelRequested = false;
+    t.confirmed = false;
     t.ambiguous = false;
   }
 

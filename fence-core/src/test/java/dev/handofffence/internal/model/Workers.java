@@ -94,6 +94,7 @@ final class Workers extends Steps {
 
   private boolean mayHandOff(Actor worker) {
     return (s.now.isLeasedTo(worker) || !has(Rule.HANDOFF_CHECKS_CLAIM))
+        && !s.now.confirmed
         && (!s.now.cancelRequested || !has(Rule.HANDOFF_CHECKS_CANCELLATION));
   }
 
@@ -129,6 +130,11 @@ final class Workers extends Steps {
 
   private void send(int i) {
     move(i, "sends, and the effect happens", (n, self) -> effect(n, self, Exit.SUCCEEDED));
+    fault(
+        i,
+        "sends, and the effect happens",
+        ", but the response is pending",
+        (n, self) -> effect(n, self, Exit.PENDING));
     move(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
     fault(
         i,
@@ -184,6 +190,10 @@ final class Workers extends Steps {
             self.becomesIdle();
           },
           (n, self) -> self.trusts = null);
+    } else if (exit == Exit.SUCCEEDED) {
+      if (locks(i, Transaction.END)) {
+        move(i, "reports a late success", this::confirm);
+      }
     } else {
       move(
           i,
@@ -196,6 +206,15 @@ final class Workers extends Steps {
             self.becomesIdle();
           });
     }
+  }
+
+  private void confirm(State n, Actor self) {
+    if (has(Rule.LATE_SUCCESS_COUNTS)) {
+      transitions.confirm(n.now);
+      n.flush();
+    }
+    n.expect(n.now.dispatch == Dispatch.ABSENT || n.now.confirmed, Invariant.SUCCESS_IS_KEPT);
+    self.becomesIdle();
   }
 
   private void releaseClaim(int i) {
@@ -230,7 +249,6 @@ final class Workers extends Steps {
   private void end(State n, Actor self, Exit exit) {
     n.expect(n.now.isLeasedTo(self), Invariant.LATE_CHANGES_NOTHING);
     transitions.end(n.now, exit);
-    n.expect(!n.now.hasSucceeded() || !n.now.deadlinePassed, Invariant.SUCCEEDED_IN_TIME);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */

@@ -113,10 +113,11 @@ class CommandLeaseTest {
 
     assertThat(fixture.reconcile(claimed, contract, Evidence.notApplied()).refused()).isEmpty();
     assertRefused(
-        fixture.reconcile(claimed, contract, Evidence.applied("sent")),
+        fixture.reconcile(claimed, contract, Evidence.rejected("declined")),
         Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertDone(fixture.reconcile(claimed, contract, Evidence.applied("sent")));
   }
 
   @Test

@@ -60,15 +60,15 @@ class DisableScopeLockTest {
   }
 
   @Test
-  void lateOutcome_isRecordedButNotApplied() {
+  void lateSuccess_finishesTheJob() {
     UUID work = fixture.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Claim claim = fixture.lease(scope, work);
     fixture.operator().disableScope(scope, BANKRUPT);
 
     assertThat(fixture.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
-    assertThat(fixture.store.state(work)).isEqualTo("suspended/scope_disabled");
-    assertThat(fixture.store.permits(work)).isEqualTo("unresolved");
+    assertThat(fixture.store.state(work)).isEqualTo("succeeded");
+    assertThat(fixture.store.permits(work)).isEqualTo("applied");
     assertThat(fixture.store.history(work)).contains("late_outcome:succeeded");
   }
 

@@ -58,7 +58,8 @@ final class LeaseFixture extends OperatorFixture {
             ? Outcomes.succeeded(claim, new byte[] {'x'})
             : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
     try (Connection connection = store.database.runtime().getConnection()) {
-      return new Leases(store.identity(), worker).finishOne(connection, outcome, TIMEOUT);
+      return OutcomeRecorder.finish(
+          new Leases(store.identity(), worker), connection, outcome, TIMEOUT);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

@@ -64,8 +64,7 @@ class ResolutionTest {
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(fixture.store.permits(work)).isEqualTo("applied");
     assertThat(fixture.store.isDispatched(work)).isFalse();
-    assertThat(fixture.store.history(work))
-        .endsWith("succeeded:" + kind + " " + kind + ":succeeded");
+    assertThat(fixture.store.history(work)).endsWith(kind + ":succeeded succeeded");
     assertThat(result(work)).isEqualTo("null");
   }
 
@@ -208,8 +207,8 @@ class ResolutionTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"READY", "READY_AMBIGUOUS", "LEASED"})
-  void workThatIsNotSuspended_isNotResolvedOrReleased(At at) {
+  @EnumSource(names = {"READY", "LEASED"})
+  void workThatIsRunningOrUnambiguous_isNotResolvedOrReleased(At at) {
     UUID work = fixture.workAt(at, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);

@@ -34,6 +34,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       WorkCommands.class,
       FlowCommands.class,
       CallCommands.class,
+      ConflictCommands.class,
       StatsCommand.class,
       ScopeCommands.class,
       WorkerCommands.class,

@@ -1,12 +1,14 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Output formats shared by several commands. */
@@ -85,15 +87,18 @@ final class Output {
     }
     String retry = command("retry", work, "");
     return switch (work.state()) {
-      case READY, LEASED, SUCCEEDED, CANCELED -> null;
-      case FAILED -> "fix the cause, then run: " + retry;
+      case READY, LEASED, PENDING, SUCCEEDED, CANCELED -> null;
+      case FAILED ->
+          work.rejected()
+              ? "the provider rejected this key; enqueue a new job to try again"
+              : "fix the cause, then run: " + retry;
       case SUSPENDED -> work.suspendReason().map(reason -> next(reason, work)).orElse(retry);
     };
   }
 
   private static String next(SuspendReason reason, WorkView work) {
     return switch (reason) {
-      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION ->
+      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION, AWAITING_OUTCOME ->
           work.ambiguous()
               ? "check the provider, then resolve with --applied or --not-applied: "
                   + command(
@@ -115,14 +120,17 @@ final class Output {
   }
 
   static Rows history(WorkDetails work) {
-    Rows rows = Rows.of("time", "event", "attempt", "code", "actor", "reason");
+    Rows rows = Rows.of("time", "event", "attempt", "worker", "code", "actor", "reason");
     for (WorkHistoryEntry entry : work.history()) {
+      Optional<PermitView> permit =
+          work.permits().stream()
+              .filter(each -> each.leaseGeneration() == entry.leaseGeneration())
+              .findAny();
       rows.add(
           entry.recordedAt(),
           entry.event(),
-          entry.leaseGeneration() == 0
-              ? null
-              : Math.min(entry.leaseGeneration(), work.work().attempt()),
+          permit.map(PermitView::attempt),
+          permit.filter(each -> entry.event().equals("claimed")).flatMap(PermitView::worker),
           entry.code(),
           entry.actor(),
           entry.reason());

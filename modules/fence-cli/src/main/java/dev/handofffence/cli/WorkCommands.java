@@ -251,12 +251,21 @@ final class WorkCommands {
           description =
               "The effect did not happen and no call is in flight. The job can be retried.")
       private boolean isNotApplied;
+
+      @Option(
+          names = "--rejected",
+          paramLabel = "CODE",
+          description = "The provider finally rejected the request. The job fails with this code.")
+      private @Nullable String rejection;
     }
 
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
       if (result != null && !outcome.isApplied) {
         throw usageError("--result requires --applied.");
+      }
+      if (outcome.rejection != null) {
+        return operator.resolve(filter, Evidence.rejected(outcome.rejection), audit);
       }
       return operator.resolve(
           filter, outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied(), audit);

@@ -82,6 +82,7 @@ final class Labels {
               ? "Waiting for the first attempt."
               : "The last attempt did not succeed. A retry is scheduled.";
       case LEASED -> "A worker is running the job.";
+      case PENDING -> "The provider accepted the request and will report the outcome later.";
       case SUSPENDED ->
           work.suspendReason().map(Labels::explanation).orElse("Waiting for an operator.");
       case SUCCEEDED -> "The effect happened.";
@@ -104,6 +105,7 @@ final class Labels {
       case AMBIGUOUS_OUTCOME -> "Ambiguous outcome, no attempts left";
       case RECONCILIATION_REQUIRED -> "Ambiguous outcome, awaiting reconciliation";
       case MANUAL_RESOLUTION -> "Ambiguous outcome, manual resolution required";
+      case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
       case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
       case EPOCH_CHANGED -> "Enqueued in an earlier epoch";
@@ -121,6 +123,8 @@ final class Labels {
       case MANUAL_RESOLUTION ->
           "The outcome is ambiguous and must be resolved manually. Check the provider, then"
               + " record the outcome.";
+      case AWAITING_OUTCOME ->
+          "The pending outcome did not arrive in time. Check the provider, then record the outcome.";
       case CONTRACT_UNAVAILABLE ->
           "Decoding the payload failed ten times. Deploy a compatible version, then retry.";
       case SCOPE_DISABLED ->

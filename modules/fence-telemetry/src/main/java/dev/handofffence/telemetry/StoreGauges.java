@@ -8,6 +8,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -23,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +44,8 @@ final class StoreGauges implements AutoCloseable {
   private final MultiGauge retrying;
   private final MultiGauge suspended;
   private final MultiGauge failingCalls;
+  private final MultiGauge pending;
+  private final MultiGauge conflicts;
   private final Function<Optional<String>, String> bounded;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private boolean isUnreachable;
@@ -65,6 +69,14 @@ final class StoreGauges implements AutoCloseable {
     this.failingCalls =
         MultiGauge.builder(WorkMetrics.FAILING_CALLS)
             .description("Failing completion callbacks and reconcilers")
+            .register(registry);
+    this.pending =
+        MultiGauge.builder(WorkMetrics.PENDING)
+            .description("Jobs waiting for an asynchronous outcome")
+            .register(registry);
+    this.conflicts =
+        MultiGauge.builder(WorkMetrics.CONFLICTS)
+            .description("Unacknowledged outcomes that contradict a job's record")
             .register(registry);
     this.suspended =
         MultiGauge.builder(WorkMetrics.SUSPENDED)
@@ -102,6 +114,7 @@ final class StoreGauges implements AutoCloseable {
       show(operator.counts());
       flow.show(operator.providers(), operator.pauses());
       showFailingCalls(operator.failingCallCounts());
+      showConflicts(operator.conflicts());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
@@ -109,6 +122,7 @@ final class StoreGauges implements AutoCloseable {
       show(List.of());
       flow.show(List.of(), List.of());
       showFailingCalls(List.of());
+      showConflicts(List.of());
       if (!isUnreachable) {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
@@ -130,6 +144,23 @@ final class StoreGauges implements AutoCloseable {
     retrying.register(
         rows(counts, each -> each.state() == WorkState.READY && each.code().isPresent()), true);
     suspended.register(rows(counts, each -> each.state() == WorkState.SUSPENDED), true);
+    pending.register(rows(counts, each -> each.state() == WorkState.PENDING), true);
+  }
+
+  private void showConflicts(List<WorkConflict> open) {
+    conflicts.register(
+        rows(
+            open.stream()
+                .collect(
+                    groupingBy(
+                        each ->
+                            Tags.of(
+                                "contract",
+                                each.work().contractName(),
+                                "kind",
+                                each.kind().name().toLowerCase(Locale.ROOT)),
+                        Collectors.counting()))),
+        true);
   }
 
   void showFailovers(List<FailoverView> all) {
@@ -166,6 +197,10 @@ final class StoreGauges implements AutoCloseable {
                     each ->
                         Tags.of("contract", each.contract(), "code", bounded.apply(each.code())),
                     summingLong(WorkCount::count)));
+    return rows(numbers);
+  }
+
+  private static List<Row<?>> rows(Map<Tags, Long> numbers) {
     return numbers.entrySet().stream()
         .<Row<?>>map(each -> Row.of(each.getKey(), each.getValue()))
         .toList();

@@ -51,6 +51,14 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   static final String FAILING_CALLS = "fence.calls.failing";
 
+  /**
+   * Gauge of jobs that wait for an asynchronous outcome within its timeout, by contract and code.
+   */
+  public static final String PENDING = "fence.work.pending";
+
+  /** Gauge of unacknowledged conflicts, by contract and kind. Counts up to 1,000 in total. */
+  public static final String CONFLICTS = "fence.work.conflicts";
+
   /** Gauge: 1 if the worker is healthy, otherwise 0. */
   public static final String HEALTHY = "fence.worker.healthy";
 

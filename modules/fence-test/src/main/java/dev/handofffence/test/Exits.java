@@ -19,6 +19,12 @@ final class Exits {
       return "failedWithoutEffect(\"" + failed.code() + "\")";
     } else if (exit instanceof WorkExit.Ambiguous<?> ambiguous) {
       return "ambiguous(\"" + ambiguous.code() + "\")";
+    } else if (exit instanceof WorkExit.Rejected<?> rejected) {
+      return "rejected(\"" + rejected.code() + "\")";
+    } else if (exit instanceof WorkExit.Reconcile<?> reconcile) {
+      return "reconcile(\"" + reconcile.code() + "\")";
+    } else if (exit instanceof WorkExit.Pending<?>) {
+      return "pending";
     }
     return exit == null ? "null" : "succeeded";
   }

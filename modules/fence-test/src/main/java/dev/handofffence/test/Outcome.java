@@ -130,11 +130,11 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
   }
 
   private void evaluateExit(WatchedAttempt attempt, Set<Mistake> mistakes) {
-    if (attempt.exit() instanceof WorkExit.NoEffect<?> && attempt.hasEffect()) {
+    if ((attempt.exit() instanceof WorkExit.NoEffect<?>
+            || attempt.exit() instanceof WorkExit.Rejected<?>)
+        && attempt.hasEffect()) {
       mistakes.add(Mistake.DENIED_EFFECT);
-    } else if (attempt.exit() instanceof WorkExit.Succeeded<?> succeeded
-        && (succeeded.result() != null || !contract.hasResult()) // else the outcome is unknown
-        && !hasEffect(attempt.work().id())) {
+    } else if (attempt.exit() instanceof WorkExit.Succeeded<?> && !hasEffect(attempt.work().id())) {
       mistakes.add(Mistake.CLAIMED_EFFECT);
     }
   }

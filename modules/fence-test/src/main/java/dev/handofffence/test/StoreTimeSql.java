@@ -145,6 +145,7 @@ final class StoreTimeSql {
     tx.execute("delete from durable.permit");
     tx.execute("delete from durable.attempt_error");
     tx.execute("delete from durable.work_event");
+    tx.execute("delete from durable.outcome");
     tx.execute("delete from durable.work");
   }
 }

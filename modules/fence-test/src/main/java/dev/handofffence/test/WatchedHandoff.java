@@ -21,15 +21,10 @@ record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
   }
 
   @Override
-  public WorkExit<R> thenSend(Send<R> send) {
-    return thenSend((key, read) -> send.send(key));
-  }
-
-  @Override
-  public WorkExit<R> thenSend(SendWith<T, R> send) {
+  public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
     attempt.enter(Phase.DECIDING);
     WorkExit<R> exit =
-        handoff.thenSend(
+        handoff.thenSubmit(
             (key, read) -> {
               attempt.committed();
               try {

@@ -152,6 +152,12 @@ sealed interface Fact {
    */
   record Event(Instant at, String event, int generation, @Nullable String actor) implements Fact {}
 
+  /** An {@code outcome} row that reports a success. */
+  record Confirmed(Instant at) implements Fact {}
+
+  /** An attempt reported a pending outcome. */
+  record Pending(Instant at) implements Fact {}
+
   /** The scope of the job was disabled. */
   record Disabled(Instant at) implements Fact {}
 

@@ -275,12 +275,25 @@ public enum Rule {
     }
   },
 
-  SUCCESS_PRECEDES_DEADLINE("A success is accepted only before the deadline.") {
+  SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.permits("applied")
-          .filter(permit -> permit.settledAt() != null && work.isPastDeadline(permit.settledAt()))
-          .filter(permit -> !work.isDecided(permit.at(), Instant.MAX));
+      boolean isHandled =
+          List.of("succeeded", "leased").contains(work.state())
+              || work.all(Fact.Event.class).anyMatch(event -> event.event().equals("conflict"));
+      return work.all(Fact.Confirmed.class).filter(success -> !isHandled);
+    }
+  },
+
+  PENDING_JOB_IS_NOT_RESENT("A timeout never fails or resends the job.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Fact.Pending.class)
+          .flatMap(
+              pending ->
+                  work.all(Permit.class)
+                      .filter(permit -> permit.at().isAfter(pending.at()))
+                      .filter(permit -> !work.isDecided(pending.at(), permit.at())));
     }
   },
 

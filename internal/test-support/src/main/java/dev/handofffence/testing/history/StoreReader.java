@@ -75,6 +75,12 @@ final class StoreReader {
     each("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
     each(PERMITS, row -> add(row, permit(row)));
     each("SELECT * FROM durable.work_event", row -> add(row, event(row)));
+    each(
+        "SELECT * FROM durable.outcome WHERE kind = 'applied'",
+        row -> add(row, new Fact.Confirmed(time(row, "recorded_at"))));
+    each(
+        "SELECT * FROM durable.permit WHERE code = 'pending' AND reference IS NOT NULL",
+        row -> add(row, new Fact.Pending(time(row, "settled_at"))));
     each(HANDOFFS, row -> add(row, handoff(row)));
     each("SELECT * FROM app.completion", row -> add(row, completion(row)));
   }
@@ -158,7 +164,11 @@ final class StoreReader {
         row.getInt("oldest_epoch"),
         row.getObject("lease_owner", UUID.class),
         row.getString("state"),
-        timeOrNull(row, "settled_at"));
+        timeOrNull(
+            row,
+            row.getObject("resolved_at") == null || row.getString("state").equals("unresolved")
+                ? "settled_at"
+                : "resolved_at"));
   }
 
   private static Event event(ResultSet row) throws SQLException {

@@ -147,9 +147,13 @@ class RuleTest {
             .and(permit(1, 1, "applied", 10, 60), permit(2, 2, "unresolved", 160, 200))
             .and(attempt(1)));
     rule(
-        Rule.SUCCESS_PRECEDES_DEADLINE,
-        succeeded("idempotent").and(deadline(60)),
-        succeeded("idempotent").and(deadline(61)));
+        Rule.SUCCESS_IS_NEVER_DISCARDED,
+        ended("failed").and(new Fact.Confirmed(at(900))),
+        ended("failed").and(new Fact.Confirmed(at(900)), new Event(at(900), "conflict", 0, null)));
+    rule(
+        Rule.PENDING_JOB_IS_NOT_RESENT,
+        succeeded("idempotent").and(new Fact.Pending(at(-1))),
+        succeeded("idempotent").and(new Fact.Pending(at(50))));
     rule(
         Rule.COMPLETION_CALLBACK_RUNS_ONCE,
         ended("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),

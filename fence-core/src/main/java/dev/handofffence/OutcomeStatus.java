@@ -1,0 +1,18 @@
+package dev.handofffence;
+
+/** The result of {@link WorkQueue#complete}. */
+public enum OutcomeStatus {
+  /** The outcome finished the job. */
+  COMPLETED,
+  /**
+   * The outcome was stored without finishing the job: an attempt is still running, or a rejection
+   * does not cover every operation that may have had an effect.
+   */
+  RECORDED,
+  /** The outcome was already known. */
+  DUPLICATE,
+  /** The outcome contradicts the job's record. It was stored and reported to operators. */
+  CONFLICT,
+  /** The job does not exist in this scope or has been purged. Nothing was stored. */
+  NOT_FOUND
+}

@@ -1,0 +1,66 @@
+package dev.handofffence.internal.operator;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.internal.dispatch.AttemptOutcome;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Exit;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evidence that arrived outside a live claim.
+ *
+ * @param claim the stale claim, if a worker is the source
+ * @param reference the provider's ID of the operation, if known
+ * @param timeout how long a pending outcome may take; otherwise zero
+ */
+record Outcome(
+    Kind kind,
+    String source,
+    @Nullable Claim claim,
+    @Nullable String reference,
+    @Nullable String code,
+    @Nullable KnownResult result,
+    Duration timeout) {
+
+  static final String WORKER = "worker";
+
+  enum Kind {
+    APPLIED,
+    REJECTED,
+    PENDING
+  }
+
+  /** Converts evidence that is either applied or rejected. */
+  static Outcome of(
+      String source,
+      @Nullable String reference,
+      Evidence<?> evidence,
+      @Nullable KnownResult result) {
+    return new Outcome(
+        evidence.isApplied() ? Kind.APPLIED : Kind.REJECTED,
+        source,
+        null,
+        reference,
+        evidence.rejectionCode().orElse(null),
+        result,
+        Duration.ZERO);
+  }
+
+  /** Converts a late success or a late pending outcome. */
+  static Outcome of(AttemptOutcome late) {
+    return new Outcome(
+        late.exit() == Exit.SUCCEEDED ? Kind.APPLIED : Kind.PENDING,
+        WORKER,
+        late.claim(),
+        late.reference(),
+        late.code(),
+        KnownResult.encoded(late.result()),
+        Objects.requireNonNullElse(late.delay(), Duration.ZERO));
+  }
+
+  byte @Nullable [] resultBytes() {
+    return result == null ? null : result.bytes();
+  }
+}

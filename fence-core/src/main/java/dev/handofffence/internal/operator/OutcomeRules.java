@@ -1,0 +1,213 @@
+package dev.handofffence.internal.operator;
+
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.dispatch.Claim;
+import dev.handofffence.internal.dispatch.Decision;
+import dev.handofffence.internal.dispatch.TransitionSql;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.operator.WorkConflict;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a new outcome with the permits and earlier outcomes of a locked job (protocol section
+ * 7).
+ */
+final class OutcomeRules {
+
+  private final Outcome outcome;
+  private final LockedWork work;
+  private final List<Row> permits;
+  private final List<Row> earlier;
+
+  /** The last permit that the outcome names by claim or reference. */
+  private final Optional<Row> named;
+
+  /** Expects the permits and outcomes oldest first. */
+  OutcomeRules(Outcome outcome, LockedWork work, List<Row> permits, List<Row> earlier) {
+    this.outcome = outcome;
+    this.work = work;
+    this.permits = permits;
+    this.earlier = earlier;
+    this.named =
+        permits.stream().filter(permit -> names(outcome, permit)).reduce((first, last) -> last);
+  }
+
+  private static boolean names(Outcome outcome, Row permit) {
+    Claim claim = outcome.claim();
+    return claim == null
+        ? hasReference(outcome, permit.get(PERMIT.REFERENCE))
+        : claim.leaseGeneration() == permit.get(PERMIT.LEASE_GENERATION)
+            && claim.leaseOwner().equals(permit.get(PERMIT.LEASE_OWNER));
+  }
+
+  private static boolean hasReference(Outcome outcome, @Nullable String reference) {
+    return reference != null && reference.equals(outcome.reference());
+  }
+
+  /** Returns the lease generation that the outcome concerns, or 0 if it is unknown. */
+  int generation() {
+    return named.map(permit -> permit.get(PERMIT.LEASE_GENERATION)).orElse(0);
+  }
+
+  /** Whether the same source has already reported this outcome. */
+  boolean isRepeated() {
+    return earlier(outcome.kind())
+        .filter(row -> outcome.source().equals(row.get(OUTCOME.SOURCE)))
+        .filter(row -> Objects.equals(outcome.reference(), row.get(OUTCOME.REFERENCE)))
+        .anyMatch(
+            row -> outcome.claim() == null || row.get(OUTCOME.LEASE_GENERATION) == generation());
+  }
+
+  /**
+   * Returns the rejection code of the operation, which may have arrived before a late pending
+   * outcome.
+   */
+  Optional<String> rejection() {
+    return switch (outcome.kind()) {
+      case APPLIED -> Optional.empty();
+      case REJECTED -> Optional.ofNullable(outcome.code());
+      case PENDING -> earlierRejection();
+    };
+  }
+
+  private Optional<String> earlierRejection() {
+    return earlier(Outcome.Kind.REJECTED)
+        .filter(row -> hasReference(outcome, row.get(OUTCOME.REFERENCE)))
+        .map(row -> row.get(OUTCOME.CODE))
+        .findFirst();
+  }
+
+  WorkConflict.@Nullable Kind conflict() {
+    if (rejection().isPresent()) {
+      return outcome.kind() == Outcome.Kind.REJECTED && rejectsEffect()
+          ? WorkConflict.Kind.REJECTED_EFFECT
+          : null;
+    } else if (hasEffect()) {
+      return isSecondEffect() ? WorkConflict.Kind.DUPLICATE_EFFECT : null;
+    }
+    if (outcome.kind() == Outcome.Kind.PENDING
+        && work.view().rejected()
+        && (isKeyed() || namesLastPermit())) {
+      return null; // the operation was accepted before it was rejected
+    }
+    boolean wasRuledOut =
+        work.isFailedOrCanceled()
+            || namedIs(PermitState.no_effect)
+            || earlierRejection().isPresent();
+    return wasRuledOut ? WorkConflict.Kind.UNEXPECTED_EFFECT : null;
+  }
+
+  private boolean hasEffect() {
+    return work.view().state() == WorkState.SUCCEEDED
+        || earlier(Outcome.Kind.APPLIED).findAny().isPresent();
+  }
+
+  private boolean rejectsEffect() {
+    return hasEffect()
+        && appliedReference()
+            .map(applied -> hasReference(outcome, applied))
+            .orElse(!namedIs(PermitState.no_effect));
+  }
+
+  private boolean isSecondEffect() {
+    if (work.view().providerSafety() == ProviderSafety.IDEMPOTENT) {
+      return false;
+    }
+    Optional<String> applied = appliedReference();
+    if (applied.isPresent() && outcome.reference() != null) {
+      return !hasReference(outcome, applied.get());
+    }
+    return namedIs(PermitState.no_effect)
+        || (outcome.claim() != null && reportedSuccesses().anyMatch(this::isOtherEffect));
+  }
+
+  /** Returns the results of the successes that other attempts reported. */
+  private Stream<Optional<byte[]>> reportedSuccesses() {
+    return Stream.concat(
+        permits(PermitState.applied)
+            .filter(
+                permit ->
+                    permit.get(PERMIT.RESOLVED_AT) == null
+                        && permit.get(PERMIT.LEASE_OWNER) != null)
+            .map(permit -> Optional.ofNullable(permit.get(PERMIT.RESULT))),
+        earlier(Outcome.Kind.APPLIED)
+            .filter(row -> Outcome.WORKER.equals(row.get(OUTCOME.SOURCE)))
+            .map(row -> Optional.ofNullable(row.get(OUTCOME.RESULT))));
+  }
+
+  /** A provider that deduplicates returns the same result to every attempt. */
+  private boolean isOtherEffect(Optional<byte[]> result) {
+    return !isKeyed()
+        || (result.isPresent()
+            && outcome.result() != null
+            && !Arrays.equals(result.get(), outcome.resultBytes()));
+  }
+
+  private Optional<String> appliedReference() {
+    return Stream.concat(
+            earlier(Outcome.Kind.APPLIED).map(row -> row.get(OUTCOME.REFERENCE)),
+            permits(PermitState.applied).map(permit -> permit.get(PERMIT.REFERENCE)))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Returns the transition to apply now, if any. A running attempt keeps its lease. */
+  @Nullable Decision decision() {
+    if (work.view().state().isTerminal() || work.isLeased()) {
+      return null;
+    } else if (rejection().isEmpty()) {
+      return outcome.kind() == Outcome.Kind.APPLIED ? Decision.APPLIED : Decision.ACCEPTED;
+    }
+    boolean coversAll =
+        permits(PermitState.unresolved)
+            .allMatch(permit -> names(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
+    return namedIs(PermitState.unresolved) && coversAll ? Decision.FAILED : null;
+  }
+
+  private boolean isOtherOperation(Row permit) {
+    String reference = permit.get(PERMIT.REFERENCE);
+    return reference != null && !hasReference(outcome, reference);
+  }
+
+  /** Returns the status of an outcome that is not {@linkplain #isRepeated repeated}. */
+  OutcomeStatus status() {
+    if (conflict() != null) {
+      return OutcomeStatus.CONFLICT;
+    } else if (decision() != null) {
+      return OutcomeStatus.COMPLETED;
+    }
+    boolean isKnown = rejection().isPresent() ? work.isFailedOrCanceled() : hasEffect();
+    return isKnown ? OutcomeStatus.DUPLICATE : OutcomeStatus.RECORDED;
+  }
+
+  private boolean namesLastPermit() {
+    return named.isPresent() && names(outcome, permits.get(permits.size() - 1));
+  }
+
+  private boolean isKeyed() {
+    return work.view().providerSafety() == ProviderSafety.PROVIDER_KEYED;
+  }
+
+  private boolean namedIs(PermitState state) {
+    return named.filter(permit -> permit.get(PERMIT.STATE) == state).isPresent();
+  }
+
+  private Stream<Row> permits(PermitState state) {
+    return permits.stream().filter(permit -> permit.get(PERMIT.STATE) == state);
+  }
+
+  private Stream<Row> earlier(Outcome.Kind kind) {
+    return earlier.stream().filter(row -> TransitionSql.text(kind).equals(row.get(OUTCOME.KIND)));
+  }
+}

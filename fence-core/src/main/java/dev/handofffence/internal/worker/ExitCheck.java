@@ -1,0 +1,70 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.internal.handoff.Invocation;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares an executor's exit with what the library observed during the attempt (protocol section
+ * 5).
+ */
+final class ExitCheck {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ExitCheck.class);
+
+  private ExitCheck() {}
+
+  /** Returns the exit to record. */
+  static <R> @Nullable WorkExit<R> verify(
+      Attempt attempt, Invocation invocation, @Nullable WorkExit<R> exit) {
+    WorkExit<?> observed = invocation.observed();
+    boolean lacksHandoff =
+        (isAccepted(exit) || exit instanceof WorkExit.Rejected)
+            && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT
+            && !invocation.hasCommittedHandoff();
+    if (lacksHandoff && isAccepted(exit)) {
+      return WorkExit.ambiguous(report(attempt, Problem.HANDOFF_MISSING));
+    } else if (exit instanceof WorkExit.Rejected<R> rejected
+        && (lacksHandoff || observed instanceof WorkExit.NoEffect)) {
+      return WorkExit.failedWithoutEffect(rejected.code()); // proves nothing about earlier attempts
+    } else if (observed == null || !contradicts(exit, observed)) {
+      return exit;
+    }
+    String code = report(attempt, Problem.EXIT_CONTRADICTS_SEND);
+    if (observed instanceof WorkExit.Pending<?> pending) {
+      return WorkExit.pending(pending.reference(), pending.timeout());
+    }
+    return observed instanceof WorkExit.NoEffect || observed instanceof WorkExit.Ambiguous
+        ? WorkExit.ambiguous(code)
+        : WorkExit.reconcile(code);
+  }
+
+  private static boolean contradicts(@Nullable WorkExit<?> exit, WorkExit<?> observed) {
+    if (observed instanceof WorkExit.Pending) {
+      return !(exit instanceof WorkExit.Pending);
+    }
+    return isAccepted(exit) ? !isAccepted(observed) : hasNoEffect(exit) && !hasNoEffect(observed);
+  }
+
+  private static boolean isAccepted(@Nullable WorkExit<?> exit) {
+    return exit instanceof WorkExit.Succeeded || exit instanceof WorkExit.Pending;
+  }
+
+  private static boolean hasNoEffect(@Nullable WorkExit<?> exit) {
+    return exit instanceof WorkExit.NoEffect || exit instanceof WorkExit.Rejected;
+  }
+
+  private static String report(Attempt attempt, Problem problem) {
+    LOG.error(
+        "Job {} of contract {}: {}",
+        attempt.workId(),
+        attempt.contract().definition(),
+        new FenceException(problem).getMessage());
+    return problem.code();
+  }
+}

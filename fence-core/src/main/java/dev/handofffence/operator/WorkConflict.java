@@ -1,0 +1,41 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * An outcome that contradicts the record of its job (protocol section 7).
+ *
+ * @param work the job's current state
+ * @param number identifies the conflict within the job
+ * @param kind the contradiction
+ * @param recordedAt when the outcome arrived, by the database clock
+ * @param source who reported it: {@code worker}, {@code reconciler} or {@code application}
+ * @param reference the provider's ID of the operation, if it was reported
+ * @param result the reported result, decoded as UTF-8; this is application data
+ */
+public record WorkConflict(
+    WorkView work,
+    int number,
+    Kind kind,
+    Instant recordedAt,
+    String source,
+    Optional<String> reference,
+    Optional<String> result) {
+
+  /** The type of contradiction. */
+  public enum Kind {
+    /** The provider applied or accepted a request that was recorded as having no effect. */
+    UNEXPECTED_EFFECT,
+    /** The provider applied or accepted a second operation for the job. */
+    DUPLICATE_EFFECT,
+    /** The provider rejected an operation that was recorded as applied. */
+    REJECTED_EFFECT
+  }
+
+  /** Omits the reference and result. */
+  @Override
+  public String toString() {
+    return "WorkConflict[" + work.workId() + " " + kind + "]";
+  }
+}

@@ -1,0 +1,159 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkHistoryEntry;
+import java.time.Duration;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A success is recorded even if its attempt has lost the lease. */
+class LateEvidenceTest {
+
+  @AutoClose private static final Store STORE = new Store();
+
+  @Test
+  void lateSuccess_finishesASuspendedJobWithItsResult() {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+    respond.run();
+    assertThat(payment.work().result()).contains("ch_1");
+    assertThat(payment.resolve(Evidence.notApplied()).changed()).isZero();
+    assertThat(payment.conflicts()).isEmpty();
+  }
+
+  @Test
+  void lateSuccess_overridesARunningReconciler() {
+    Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    payment.reconciler =
+        (work, token) -> {
+          respond.run();
+          return Evidence.notApplied();
+        };
+    payment.timeOut();
+    payment.runDue();
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.work().result()).contains("ch_1");
+  }
+
+  @Test
+  void lateSuccess_stopsTheNextHandoff() {
+    Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    payment.resolve(Evidence.notApplied());
+    payment.run(
+        work -> {
+          respond.run();
+          return payment.send(work, key -> WorkExit.succeeded("ch_2"));
+        });
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.work().result()).contains("ch_1");
+    assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.UNEXPECTED_EFFECT);
+  }
+
+  @Test
+  void lateSuccessOfACanceledJob_isAConflictUntilAcknowledged() {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    payment.resolve(Evidence.notApplied());
+    payment.cancel();
+    respond.run();
+
+    WorkConflict conflict = payment.conflicts().get(0);
+    assertThat(conflict.work().state()).isEqualTo(WorkState.CANCELED);
+    assertThat(conflict.result()).contains("ch_1");
+    assertThat(conflict.toString()).doesNotContain("ch_1");
+    assertThat(payment.retry().refused()).containsOnlyKeys(Problem.EFFECT_CONFIRMED);
+    assertThat(STORE.administration().diagnose(Duration.ofHours(1)).toString())
+        .contains("unacknowledged conflicts");
+    assertThat(payment.operator.dryRun().acknowledge(conflict, Payment.AUDIT)).isTrue();
+    assertThat(payment.operator.acknowledge(conflict, Payment.AUDIT)).isTrue();
+    assertThat(payment.operator.acknowledge(conflict, Payment.AUDIT)).isFalse();
+    assertThat(payment.conflicts()).isEmpty();
+    assertThat(payment.details().history())
+        .extracting(WorkHistoryEntry::event)
+        .endsWith("late_outcome", "conflict", "acknowledge");
+  }
+
+  @Test
+  void secondEffect_isAConflict() {
+    Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    payment.resolve(Evidence.notApplied());
+    payment.attempt(key -> WorkExit.succeeded("ch_2"));
+    respond.run();
+    assertThat(payment.work().result()).contains("ch_2");
+    assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PROVIDER_KEYED, ch_1, 0", "PROVIDER_KEYED, ch_2, 1", "IDEMPOTENT, ch_2, 0"})
+  void repeatedSend_conflictsOnlyIfTheProviderDidNotDeduplicate(
+      ProviderSafety safety, String second, int conflicts) {
+    Payment payment = new Payment(STORE, safety);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    payment.attempt(key -> WorkExit.succeeded(second));
+    respond.run();
+    assertThat(payment.conflicts()).hasSize(conflicts);
+  }
+
+  @Test
+  void staleReconcilerSuccess_isNotDiscarded() {
+    Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    payment.reconciler =
+        (work, token) -> {
+          payment.resolve(Evidence.notApplied());
+          payment.cancel();
+          return Evidence.applied("ch_1");
+        };
+    payment.timeOut();
+    assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.UNEXPECTED_EFFECT);
+  }
+
+  @Test
+  void successAfterTheDeadline_succeeds() {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    STORE.passDeadline(payment.id);
+    respond.run();
+    assertThat(payment.work().result()).contains("ch_1");
+  }
+
+  @Test
+  void decisions_onlyAppendToTheHistory() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    for (int i = 0; i < 3; i++) {
+      payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    }
+    WorkHistoryEntry[] before = payment.details().history().toArray(WorkHistoryEntry[]::new);
+    payment.resolve(Evidence.notApplied());
+    payment.retry();
+    payment.runDue();
+
+    WorkDetails details = payment.details();
+    assertThat(details.history()).startsWith(before);
+    assertThat(details.permits()).extracting(PermitView::attempt).containsExactly(1, 2, 3, 4);
+    assertThat(details.permits().get(0).code()).contains("timeout");
+    assertThat(details.permits().get(0).worker()).isPresent();
+  }
+}

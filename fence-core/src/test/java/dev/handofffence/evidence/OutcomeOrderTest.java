@@ -1,0 +1,118 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Every order of events gives one final state and one completion callback. */
+@Tag("slow")
+class OutcomeOrderTest {
+
+  @AutoClose private static final Store STORE = new Store();
+
+  enum Step {
+    WEBHOOK,
+    REPORT,
+    LEASE_LOSS,
+    CANCEL,
+    RECONCILER
+  }
+
+  /**
+   * Omits steps that cannot occur: lease loss after the report, reconciliation during the lease,
+   * and commands on a finished job.
+   */
+  private static Stream<List<Step>> orders(List<Step> done) {
+    boolean leased = !done.contains(Step.REPORT) && !done.contains(Step.LEASE_LOSS);
+    boolean finished =
+        done.contains(Step.RECONCILER) || done.containsAll(List.of(Step.WEBHOOK, Step.REPORT));
+    List<Step> next =
+        Stream.of(Step.values())
+            .filter(step -> !done.contains(step))
+            .filter(
+                step ->
+                    switch (step) {
+                      case LEASE_LOSS -> leased;
+                      case RECONCILER -> !leased && !finished;
+                      case CANCEL -> !finished;
+                      case WEBHOOK, REPORT -> true;
+                    })
+            .toList();
+    return next.isEmpty()
+        ? Stream.of(done)
+        : next.stream()
+            .flatMap(step -> orders(Stream.concat(done.stream(), Stream.of(step)).toList()));
+  }
+
+  static Stream<List<Step>> orders() {
+    return orders(List.of());
+  }
+
+  @ParameterizedTest
+  @MethodSource("orders")
+  void everyOrder_finishesOnce(List<Step> order) throws SQLException {
+    for (ProviderSafety safety :
+        List.of(ProviderSafety.PROVIDER_KEYED, ProviderSafety.RECONCILE_BEFORE_RETRY)) {
+      check(order, safety, Evidence.applied("paid"));
+      check(order, safety, Evidence.rejected("no_funds"));
+    }
+  }
+
+  private static void check(List<Step> order, ProviderSafety safety, Evidence<String> truth)
+      throws SQLException {
+    Payment payment = new Payment(STORE, safety);
+    payment.reconciler = (work, token) -> truth;
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    for (Step step : order) {
+      switch (step) {
+        case WEBHOOK -> deliver(payment, truth);
+        case REPORT -> respond.run();
+        case LEASE_LOSS -> payment.loseLease();
+        case CANCEL -> payment.cancel();
+        case RECONCILER -> payment.timeOut();
+      }
+    }
+    payment.runDue();
+
+    String description = safety + " " + truth + " " + order;
+    assertThat(payment.state())
+        .as(description)
+        .isIn(
+            truth.isApplied()
+                ? List.of(WorkState.SUCCEEDED)
+                : List.of(WorkState.FAILED, WorkState.CANCELED));
+    assertThat(payment.work().result()).isEqualTo(truth.result());
+    assertThat(payment.completions).containsExactly(payment.state());
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.conflicts()).as(description).isEmpty();
+  }
+
+  /** Delivers a rolled-back, a real, a repeated and a stale webhook. */
+  private static void deliver(Payment payment, Evidence<String> truth) throws SQLException {
+    try (Connection tx = STORE.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      WorkQueue queue = payment.queue.in(tx);
+      queue.complete(payment.contract, "order", "pi_1", Evidence.applied("rolled back"));
+      tx.rollback();
+      queue.complete(payment.contract, "order", "pi_1", truth);
+      tx.commit();
+      assertThat(queue.complete(payment.contract, "order", "pi_1", truth))
+          .isEqualTo(OutcomeStatus.DUPLICATE);
+      queue.complete(payment.contract, "order", "pi_0", Evidence.rejected("stale"));
+      tx.commit();
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package dev.handofffence.evidence;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.Handoff;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jooq.DSLContext;
+
+/** One job with a contract of its own, driven through the public API with the restricted roles. */
+final class Payment {
+
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
+  static final AuditInfo AUDIT = AuditInfo.reason("checked with the provider").actor("anna");
+
+  final WorkContract<String, String> contract;
+  final WorkQueue queue;
+  final WorkOperator operator;
+  final UUID id;
+  final AtomicInteger sends = new AtomicInteger();
+  final List<WorkState> completions = new CopyOnWriteArrayList<>();
+  volatile WorkReconciler<String, String> reconciler = (work, token) -> Evidence.unknown();
+
+  private final Store store;
+
+  Payment(Store store, ProviderSafety safety) {
+    this.store = store;
+    contract = Store.definition(safety, Store.MUCH_LATER).notifyOnCompletion();
+    queue = store.queue().scope(Store.newScope());
+    operator = store.operator();
+    id = queue.enqueueAndCommit(contract.request("order", "10 EUR")).workId();
+  }
+
+  /** Runs a new worker once. */
+  void run(Body<String, String> body) {
+    store.builder().name("billing-1").register(new Charge(body)).runOnce(1, TIMEOUT);
+  }
+
+  /** Runs whatever is due. A send would succeed. */
+  void runDue() {
+    run(work -> send(work, key -> WorkExit.succeeded("resent")));
+  }
+
+  /** Skips the retry delay and runs an attempt. */
+  void attempt(Handoff.Send<WorkExit<String>> provider) {
+    store.makeDue(id);
+    run(work -> send(work, provider));
+  }
+
+  WorkExit<String> send(WorkContext<String, String> work, Handoff.Send<WorkExit<String>> provider) {
+    return work.handOff(tx -> true)
+        .thenSubmit(
+            key -> {
+              sends.incrementAndGet();
+              return provider.send(key);
+            });
+  }
+
+  /** Starts an attempt that blocks in the send. The returned action lets it report the exit. */
+  Runnable freeze(WorkExit<String> exit) {
+    CompletableFuture<Void> sending = new CompletableFuture<>();
+    CompletableFuture<WorkExit<String>> response = new CompletableFuture<>();
+    CompletableFuture<Void> run =
+        CompletableFuture.runAsync(
+            () ->
+                attempt(
+                    key -> {
+                      sending.complete(null);
+                      return response.join();
+                    }),
+            task -> new Thread(task).start());
+    CompletableFuture.anyOf(sending, run).join();
+    return () -> {
+      response.complete(exit);
+      run.join();
+    };
+  }
+
+  void loseLease() {
+    if (state() == WorkState.LEASED) {
+      store.expireLease(id);
+      runDue();
+    }
+  }
+
+  /** Passes the pending timeout or the reconciliation delay. */
+  void timeOut() {
+    if (state() == WorkState.PENDING || state() == WorkState.SUSPENDED) {
+      store.change(
+          "dispatch",
+          id,
+          "due_at = due_at - interval '4 days', reconcile_at = reconcile_at - interval '4 days'");
+      runDue();
+    }
+  }
+
+  static WorkExit<String> pending(String reference) {
+    return WorkExit.pending(reference, Duration.ofDays(3));
+  }
+
+  OutcomeStatus complete(String reference, Evidence<String> evidence) {
+    return queue.complete(contract, "order", reference, evidence);
+  }
+
+  void cancel() {
+    queue.cancel(contract, "order");
+  }
+
+  CommandResult resolve(Evidence<String> evidence) {
+    return operator.resolve(WorkFilter.byId(id), evidence, AUDIT);
+  }
+
+  CommandResult retry() {
+    return operator.retry(WorkFilter.byId(id), AUDIT);
+  }
+
+  Work<String, String> work() {
+    return queue.find(contract, "order").orElseThrow();
+  }
+
+  WorkState state() {
+    return work().state();
+  }
+
+  WorkDetails details() {
+    return operator.details(operator.list(WorkFilter.byId(id), 1).get(0));
+  }
+
+  List<WorkConflict> conflicts() {
+    return operator.conflicts().stream().filter(each -> each.work().workId().equals(id)).toList();
+  }
+
+  List<WorkConflict.Kind> conflictKinds() {
+    return conflicts().stream().map(WorkConflict::kind).toList();
+  }
+
+  private final class Charge
+      implements WorkExecutor<String, String>,
+          WorkReconciler<String, String>,
+          WorkCompletionHandler<String, String> {
+    private final Body<String, String> body;
+
+    Charge(Body<String, String> body) {
+      this.body = body;
+    }
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+      return body.run(work);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken token)
+        throws Exception {
+      return reconciler.reconcile(work, token);
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      completions.add(work.state());
+    }
+  }
+}

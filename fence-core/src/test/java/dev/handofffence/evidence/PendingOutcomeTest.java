@@ -1,0 +1,157 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
+
+/** Outcomes that arrive by webhook. */
+class PendingOutcomeTest {
+
+  @AutoClose private static final Store STORE = new Store();
+
+  @Test
+  void pendingJob_isNeitherSuspendedNorResent() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    assertThat(payment.operator.counts())
+        .filteredOn(count -> count.contract().equals(payment.contract.name()))
+        .extracting(WorkCount::state)
+        .containsExactly(WorkState.PENDING);
+    assertThat(payment.operator.list(WorkFilter.byState(WorkState.PENDING), 100))
+        .extracting(WorkView::workId)
+        .contains(payment.id);
+    assertThat(payment.retry().refused()).containsOnlyKeys(Problem.OUTCOME_PENDING);
+    payment.timeOut();
+    assertThat(payment.details().work().suspendReason()).contains(SuspendReason.AWAITING_OUTCOME);
+    assertThat(payment.retry().refused()).containsOnlyKeys(Problem.OUTCOME_PENDING);
+    assertThat(payment.complete("pi_1", Evidence.applied("paid")))
+        .isEqualTo(OutcomeStatus.COMPLETED);
+    assertThat(payment.sends).hasValue(1);
+  }
+
+  @Test
+  void timeout_passesTheReferenceToTheReconciler() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.reconciler = (work, token) -> Evidence.rejected(work.reference().orElseThrow());
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.runDue();
+    assertThat(payment.state()).isEqualTo(WorkState.PENDING);
+    payment.timeOut();
+    assertThat(payment.state()).isEqualTo(WorkState.FAILED);
+    assertThat(payment.work().code()).contains("pi_1");
+  }
+
+  @Test
+  void staleRejection_doesNotFailALaterOperation() {
+    Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.resolve(Evidence.notApplied());
+    Runnable respond = payment.freeze(Payment.pending("pi_2"));
+    assertThat(payment.complete("pi_1", Evidence.rejected("no_funds")))
+        .isEqualTo(OutcomeStatus.RECORDED);
+    respond.run();
+    assertThat(payment.complete("pi_2", Evidence.applied("paid")))
+        .isEqualTo(OutcomeStatus.COMPLETED);
+    assertThat(payment.conflicts()).isEmpty();
+  }
+
+  @Test
+  void contradiction_neverRewritesAFinishedJob() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.complete("pi_1", Evidence.applied("paid"));
+    assertThat(payment.complete("pi_1", Evidence.rejected("returned")))
+        .isEqualTo(OutcomeStatus.CONFLICT);
+    assertThat(payment.complete("pi_1", Evidence.rejected("returned")))
+        .isEqualTo(OutcomeStatus.DUPLICATE);
+    assertThat(payment.complete("pi_2", Evidence.applied("again")))
+        .isEqualTo(OutcomeStatus.CONFLICT);
+    assertThat(payment.work().result()).contains("paid");
+    assertThat(payment.conflictKinds())
+        .containsExactly(WorkConflict.Kind.REJECTED_EFFECT, WorkConflict.Kind.DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void earlyWebhookThatContradictsTheResponse_isAConflict(boolean paid) {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    Runnable respond =
+        payment.freeze(paid ? WorkExit.rejected("declined") : WorkExit.succeeded("paid"));
+    payment.complete("pi_1", paid ? Evidence.applied("paid") : Evidence.rejected("declined"));
+    respond.run();
+    assertThat(payment.work().result()).contains("paid");
+    assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void webhookThatCommitsWhileTheWorkerWaits_isApplied(boolean paid) throws Exception {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    try (Connection tx = STORE.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      payment
+          .queue
+          .in(tx)
+          .complete(
+              payment.contract,
+              "order",
+              "pi_1",
+              paid ? Evidence.applied("paid") : Evidence.rejected("no_funds"));
+      CompletableFuture<Void> report = CompletableFuture.runAsync(respond);
+      Waits.untilBlockedBy(STORE.database, tx.unwrap(PGConnection.class).getBackendPID());
+      tx.commit();
+      report.join();
+    }
+    assertThat(payment.state()).isEqualTo(paid ? WorkState.SUCCEEDED : WorkState.FAILED);
+    assertThat(payment.work().result().isPresent()).isEqualTo(paid);
+  }
+
+  @Test
+  void earlySuccess_survivesDisablingTheScope() {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(WorkExit.ambiguous("timeout"));
+    assertThat(payment.complete("pi_1", Evidence.applied("paid")))
+        .isEqualTo(OutcomeStatus.RECORDED);
+    payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
+    respond.run();
+    assertThat(payment.work().result()).contains("paid");
+  }
+
+  @Test
+  void invalidOutcome_changesNothing() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    assertThatThrownBy(() -> payment.complete("pi_1", Evidence.notApplied()))
+        .hasMessageContaining("applied() or rejected()");
+    assertThatThrownBy(() -> payment.complete("a\0", Evidence.applied("paid")))
+        .hasMessageContaining("reference");
+    assertThatThrownBy(() -> payment.complete("pi_1", Evidence.applied("x".repeat(2 << 20))))
+        .hasMessageContaining("result size");
+    assertThatThrownBy(() -> WorkExit.pending("pi_1", Duration.ZERO))
+        .hasMessageContaining("timeout");
+    assertThat(payment.queue.complete(payment.contract, "other", "pi_1", Evidence.applied("paid")))
+        .isEqualTo(OutcomeStatus.NOT_FOUND);
+    assertThat(payment.state()).isEqualTo(WorkState.READY);
+  }
+}

@@ -1,0 +1,116 @@
+package dev.handofffence.evidence;
+
+import dev.handofffence.Problem;
+import dev.handofffence.operator.WorkFilter;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.SuspendReason;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Final rejections, replayed errors and exits that contradict the send. */
+class ProviderResponseTest {
+
+  @AutoClose private static final Store STORE = new Store();
+
+  @Test
+  void rejection_clearsTheAmbiguityOfAKeyedJob() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    payment.attempt(key -> WorkExit.rejected("card_declined"));
+    assertThat(payment.state()).isEqualTo(WorkState.FAILED);
+    assertThat(payment.work().code()).contains("card_declined");
+    assertThat(payment.details().work().rejected()).isTrue();
+
+WorkFilter all = WorkFilter.all().withScope(payment.work().scope()); assertThat(payment.operator.retry(all, Payment.AUDIT).refused()).containsOnlyKeys(Problem.NOT_REQUESTED); assertThat(payment.operator.retry(all.withCode("card_declined"), Payment.AUDIT).changed()).isOne();
+  }
+
+  @Test
+  void rejection_keepsTheAmbiguityOfOtherJobs() {
+    Payment payment = new Payment(STORE, ProviderSafety.IDEMPOTENT);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    payment.attempt(key -> WorkExit.rejected("card_declined"));
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  @Test
+  void rejectionWithoutASend_provesNothing() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    STORE.makeDue(payment.id);
+    payment.run(work -> WorkExit.rejected("card_removed"));
+    assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  @Test
+  void replayedError_goesToTheReconcilerWithoutARetry() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.reconciler = (work, token) -> Evidence.applied("ch_1");
+    payment.attempt(key -> WorkExit.reconcile("replayed_500"));
+    assertThat(payment.details().work().suspendReason())
+        .contains(SuspendReason.RECONCILIATION_REQUIRED);
+    payment.timeOut();
+    assertThat(payment.work().result()).contains("ch_1");
+    assertThat(payment.sends).hasValue(1);
+  }
+
+  @Test
+  void evidence_isAcceptedDuringTheRetryDelay() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    assertThat(payment.state()).isEqualTo(WorkState.READY);
+    payment.resolve(Evidence.applied("ch_1"));
+    assertThat(payment.work().result()).contains("ch_1");
+  }
+
+  @Test
+  void unstorableResult_isNotSentAgain() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.succeeded("x".repeat(2 << 20)));
+    assertThat(payment.state()).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(payment.work().result()).isEmpty();
+  }
+
+  static Stream<Arguments> contradictions() {
+    return Stream.of(
+        Arguments.of(
+            WorkExit.succeeded("ch_1"),
+            WorkExit.retryBeforeEffect("bookkeeping"),
+            WorkState.SUSPENDED),
+        Arguments.of(
+            WorkExit.succeeded("ch_1"), WorkExit.rejected("declined"), WorkState.SUSPENDED),
+        Arguments.of(
+            WorkExit.ambiguous("timeout"),
+            WorkExit.failedWithoutEffect("error"),
+            WorkState.SUSPENDED),
+        Arguments.of(
+            WorkExit.ambiguous("timeout"), WorkExit.succeeded("assumed"), WorkState.SUSPENDED),
+        Arguments.of(
+            WorkExit.retryBeforeEffect("refused"),
+            WorkExit.succeeded("assumed"),
+            WorkState.SUSPENDED),
+        Arguments.of(Payment.pending("pi_1"), WorkExit.succeeded("assumed"), WorkState.PENDING));
+  }
+
+  @ParameterizedTest
+  @MethodSource("contradictions")
+  void exitThatContradictsTheSend_isNotBelieved(
+      WorkExit<String> observed, WorkExit<String> returned, WorkState expected) {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    payment.run(
+        work -> {
+          payment.send(work, key -> observed);
+          return returned;
+        });
+    assertThat(payment.state()).isEqualTo(expected);
+  }
+}

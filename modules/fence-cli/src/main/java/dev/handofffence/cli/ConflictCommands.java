@@ -1,0 +1,71 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "conflicts",
+    description = "Lists and acknowledges outcomes that contradict a job's record.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {ConflictCommands.ListConflicts.class, ConflictCommands.Acknowledge.class})
+final class ConflictCommands {
+
+  private ConflictCommands() {}
+
+  private static String id(WorkConflict conflict) {
+    return conflict.work().workId() + "/" + conflict.number();
+  }
+
+  @Command(name = "list", description = "Lists unacknowledged conflicts.")
+  static final class ListConflicts extends StoreCommand {
+    @Override
+    public Integer call() {
+      Rows rows =
+          Rows.of(
+              "key", "scope", "contract", "state", "kind", "source", "reference", "recorded", "id");
+      for (WorkConflict conflict : operator().conflicts()) {
+        WorkView work = conflict.work();
+        rows.add(
+            work.key(),
+            work.scope(),
+            work.contractName(),
+            work.state(),
+            conflict.kind(),
+            conflict.source(),
+            conflict.reference(),
+            conflict.recordedAt(),
+            id(conflict));
+      }
+      rows.print(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(
+      name = "acknowledge",
+      description = "Closes a conflict. The job's state does not change.")
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  static final class Acknowledge extends StoreCommand {
+    @Parameters(paramLabel = "ID", description = "The ID from `fence conflicts list`.")
+    private String id;
+
+    @Mixin private AuditOptions audit;
+
+    @Override
+    public Integer call() {
+      WorkOperator operator = operator();
+      Optional<WorkConflict> conflict =
+          operator.conflicts().stream().filter(each -> id(each).equals(id)).findAny();
+      boolean changed =
+          conflict.isPresent() && operator.acknowledge(conflict.get(), audit.toAuditInfo());
+      return Output.printResult(this, CommandResult.of(changed ? 1 : 0, Map.of()), false);
+    }
+  }
+}
