@@ -1,15 +1,15 @@
 package dev.handofffence.evidence;
 
-import dev.handofffence.Problem;
-import dev.handofffence.operator.WorkFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkFilter;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,11 @@ class ProviderResponseTest {
     assertThat(payment.work().code()).contains("card_declined");
     assertThat(payment.details().work().rejected()).isTrue();
 
-WorkFilter all = WorkFilter.all().withScope(payment.work().scope()); assertThat(payment.operator.retry(all, Payment.AUDIT).refused()).containsOnlyKeys(Problem.NOT_REQUESTED); assertThat(payment.operator.retry(all.withCode("card_declined"), Payment.AUDIT).changed()).isOne();
+    WorkFilter all = WorkFilter.all().withScope(payment.work().scope());
+    assertThat(payment.operator.retry(all, Payment.AUDIT).refused())
+        .containsOnlyKeys(Problem.NOT_REQUESTED);
+    assertThat(payment.operator.retry(all.withCode("card_declined"), Payment.AUDIT).changed())
+        .isOne();
   }
 
   @Test

@@ -32,9 +32,18 @@ record CommandSpec(
     @Nullable KnownResult result,
     boolean wasRestored,
     Function<LockedWork, @Nullable Problem> refusal,
-    Instant startTime, String code) {
+    Instant startTime,
+    String code) {
 
-private CommandSpec(CommandKind kind, Source defaultSource, Decision decision, @Nullable KnownResult result, boolean wasRestored, Function<LockedWork, @Nullable Problem> refusal) { this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH, kind.text()); }
+  private CommandSpec(
+      CommandKind kind,
+      Source defaultSource,
+      Decision decision,
+      @Nullable KnownResult result,
+      boolean wasRestored,
+      Function<LockedWork, @Nullable Problem> refusal) {
+    this(kind, defaultSource, decision, result, wasRestored, refusal, Instant.EPOCH, kind.text());
+  }
 
   static CommandSpec cancel() {
     return new CommandSpec(
@@ -60,18 +69,19 @@ private CommandSpec(CommandKind kind, Source defaultSource, Decision decision, @
           if (work.isLeased() || !(isSuspended(work) || work.isAmbiguous())) {
             return Problem.TRANSITION_REJECTED;
           }
-          if (!
-              work.isAmbiguous()) {
+          if (!work.isAmbiguous()) {
             return Problem.NOT_AMBIGUOUS;
-          } else if (kind != CommandKind.RESOLVE &&isManual(work)) {
+          } else if (kind != CommandKind.RESOLVE && isManual(work)) {
             return Problem.EVIDENCE_REQUIRED;
           }
-          boolean resultFits =result == null
-                      ? !isApplied || !isManual(work) || !hasResult(work)
-                      : result.isCompatible(work.resultFormat());
+          boolean resultFits =
+              result == null
+                  ? !isApplied || !isManual(work) || !hasResult(work)
+                  : result.isCompatible(work.resultFormat());
           return resultFits ? null : Problem.RESULT_INVALID;
         },
-        Instant.EPOCH, evidence.rejectionCode().orElse(kind.text()));
+        Instant.EPOCH,
+        evidence.rejectionCode().orElse(kind.text()));
   }
 
   static CommandSpec retry(WorkFilter filter) {
@@ -98,7 +108,9 @@ private CommandSpec(CommandKind kind, Source defaultSource, Decision decision, @
           return isRequested(work, filter)
               ? work.refusalToStartAt(startTime)
               : Problem.NOT_REQUESTED;
-        }, startTime, CommandKind.RESCHEDULE.text());
+        },
+        startTime,
+        CommandKind.RESCHEDULE.text());
   }
 
   static CommandSpec release(boolean wasRestored) {
@@ -142,7 +154,9 @@ private CommandSpec(CommandKind kind, Source defaultSource, Decision decision, @
       return true;
     } else if (work.view().state() == WorkState.CANCELED) {
       return filter.state().isPresent();
-    } else if (work.view().rejected()) { return filter.code().isPresent(); }
+    } else if (work.view().rejected()) {
+      return filter.code().isPresent();
+    }
     return !work.isScheduled() || filter.includesScheduled();
   }
 

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operator;
 
-import java.time.Instant;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.PayloadCodec;
@@ -22,6 +21,7 @@ import dev.handofffence.operator.WorkConflict;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -162,7 +162,8 @@ public final class OutcomeRecorder {
             rules.rejection().orElse(Objects.requireNonNullElse(outcome.code(), "succeeded")))
         .set(DecisionSql.RESULT_ARRAY, new byte[][] {result(work)})
         .set(DecisionSql.TIMEOUT_SECONDS, outcome.timeout().toMillis() / 1000.0)
-        .set(DecisionSql.RESTORED, true).set(DecisionSql.START_TIME, Instant.EPOCH.toString());
+        .set(DecisionSql.RESTORED, true)
+        .set(DecisionSql.START_TIME, Instant.EPOCH.toString());
   }
 
   private byte @Nullable [] result(LockedWork work) {
