@@ -243,7 +243,7 @@ final class Library implements AutoCloseable {
   /** Records the outcome, individually if the batch skips it. */
   private String end(AttemptOutcome report) throws SQLException {
     NextState next = leases.finish(runtime, List.of(report), List.of(), List.of()).get(0);
-    return text(next == null ? OutcomeRecorder.finish( leases,runtime, report, TIMEOUT) : next);
+    return text(next == null ? OutcomeRecorder.finish(leases, runtime, report, TIMEOUT) : next);
   }
 
   private CommandResult decide(Action act, Subject work, Tables t) {
