@@ -232,11 +232,13 @@ class CallFailuresTest {
     divisor.set(1);
     store.change("completion_event", work, "due_at = now() + interval '15 minutes'");
     WorkFilter filter = WorkFilter.all().withContract(handler.contract.name());
-    assertThat(operator.dryRun().retryCalls(filter, FIXED).changed()).isEqualTo(1);
+    WorkFilter approved =
+        WorkFilter.exactly(operator.dryRun().retryCalls(filter, FIXED).preview().jobs());
+    assertThat(operator.retryCalls(WorkFilter.exactly(List.of()), FIXED).changed()).isZero();
     run(worker);
     assertThat(operator.failingCalls(filter, 10)).hasSize(1);
     for (int i = 0; i < 2; i++) {
-      assertThat(operator.retryCalls(filter, FIXED.commandId("INC-1")).changed()).isEqualTo(1);
+      assertThat(operator.retryCalls(approved, FIXED.commandId("INC-1")).changed()).isEqualTo(1);
     }
     run(worker);
 

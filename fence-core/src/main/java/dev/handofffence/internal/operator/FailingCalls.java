@@ -3,6 +3,7 @@ package dev.handofffence.internal.operator;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
@@ -13,28 +14,36 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
  * Lists and retries the failing completion callbacks and reconcilers of the given scope batches.
  */
 record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> scopes) {
+
+  private static final int BATCH_SIZE = 500;
 
   List<FailingCall.Count> counts() {
     Map<List<Object>, FailingCall.Count> counts = new LinkedHashMap<>();
@@ -57,6 +66,9 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
   }
 
   List<FailingCall> list(WorkFilter filter, int limit) {
+    if (filter.jobs().isPresent()) {
+      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
+    }
     return scopes.stream()
         .flatMap(batch -> byScope(search(filter, batch).first(limit)).stream())
         .flatMap(jobs -> callsOf(jobs).stream())
@@ -68,24 +80,50 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
 
   CommandResult retry(
       WorkFilter filter, AuditInfo audit, boolean dryRun, Consumer<CommandResult> progress) {
+    Map<String, Long> counts = new TreeMap<>();
+    List<WorkRevision> selected = filter.jobs().orElseGet(() -> select(filter, counts));
+    if (filter.key().isPresent() && selected.size() > 1) {
+      throw new FenceException(
+          Problem.SEVERAL_JOBS_MATCH, "the key exists in several scopes or contracts");
+    }
+    List<WorkRevision> failing = new ArrayList<>();
     CommandResult sum = CommandResult.of(0, Map.of());
+    for (List<WorkRevision> jobs :
+        selected.stream().collect(Collectors.groupingBy(WorkRevision::scope)).values()) {
+      String scope = jobs.get(0).scope();
+      Command command = new Command(CommandKind.RETRY_CALL, scope, audit, "");
+      for (int from = 0; from < jobs.size(); from += BATCH_SIZE) {
+        List<WorkRevision> batch = jobs.subList(from, Math.min(from + BATCH_SIZE, jobs.size()));
+        List<WorkRevision> current =
+            readCalls(scope, batch.stream().map(WorkRevision::workId))
+                .map(row -> batch.get(CommandSql.TARGETS.indexOf(row)));
+        List<UUID> ids = current.stream().map(WorkRevision::workId).toList();
+        failing.addAll(current);
+        sum =
+            sum.plus(
+                dryRun
+                    ? CommandResult.of(ids.size(), Map.of())
+                    : OwnTransaction.run(
+                        dataSource, "Retrying calls", tx -> retry(tx, command, ids)));
+        progress.accept(sum);
+      }
+    }
+    return dryRun ? sum.withPreview(new Preview(failing, counts)) : sum;
+  }
+
+  /** Returns all matching jobs, and counts them by contract. */
+  private List<WorkRevision> select(WorkFilter filter, Map<String, Long> counts) {
+    List<WorkRevision> jobs = new ArrayList<>();
     for (Long[] batch : scopes) {
       Search search = search(filter, batch);
       for (Search.Page page = search.next(); page != null; page = search.next()) {
-        for (List<WorkView> jobs : byScope(page.jobs())) {
-          List<UUID> ids = callsOf(jobs).stream().map(call -> call.work().workId()).toList();
-          Command command = new Command(CommandKind.RETRY_CALL, jobs.get(0).scope(), audit, "");
-          sum =
-              sum.plus(
-                  dryRun
-                      ? CommandResult.of(ids.size(), Map.of())
-                      : OwnTransaction.run(
-                          dataSource, "Retrying calls", tx -> retry(tx, command, ids)));
-          progress.accept(sum);
+        for (WorkView work : page.jobs()) {
+          jobs.add(new WorkRevision(work.scope(), work.workId(), work.revision()));
+          counts.merge(work.contractName(), 1L, Long::sum);
         }
       }
     }
-    return sum;
+    return jobs.stream().distinct().toList();
   }
 
   private CommandResult retry(Connection tx, Command command, List<UUID> ids) throws SQLException {
@@ -130,12 +168,15 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
 
   /** Returns the failing calls among jobs of one scope. */
   private List<FailingCall> callsOf(List<WorkView> jobs) {
+    return readCalls(jobs.get(0).scope(), jobs.stream().map(WorkView::workId))
+        .map(row -> FailingCallSql.readCall(jobs.get(CommandSql.TARGETS.indexOf(row)), row));
+  }
+
+  private Rows readCalls(String scope, Stream<UUID> ids) {
     Binds binds =
         CommandSql.TARGETS.bind(
-            CommandPreambleSql.scope(jobs.get(0).scope()),
-            jobs.stream().map(work -> new CommandSql.Target("", work.workId())).toList());
-    return query(CommandPreambleSql.PREAMBLE, FailingCallSql.CALLS, binds)
-        .map(row -> FailingCallSql.readCall(jobs.get(CommandSql.TARGETS.indexOf(row)), row));
+            CommandPreambleSql.scope(scope), ids.map(id -> new CommandSql.Target("", id)).toList());
+    return query(CommandPreambleSql.PREAMBLE, FailingCallSql.CALLS, binds);
   }
 
   private Rows query(Statement preamble, Statement query, Binds binds) {
