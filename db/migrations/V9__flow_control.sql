@@ -118,8 +118,12 @@ CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provid
 CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
     RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8, tokens_used float8,
                    held_until timestamptz, open_until timestamptz, next_cooldown interval)
-    LANGUAGE sql STABLE
-BEGIN ATOMIC
+    LANGUAGE plpgsql STABLE ROWS 1
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    RETURN QUERY
     SELECT l.concurrency, l.rate, l.period, b.burst, t.spacing,
            greatest(0, least(s.tokens_used, b.burst) - date_part('epoch', moment - s.charged_at) / t.spacing),
            s.held_until,
@@ -134,7 +138,8 @@ BEGIN ATOMIC
          LATERAL (SELECT (nullif(l.rate, 0) + 19) / 20) AS b (burst),
          LATERAL (SELECT date_part('epoch', l.period) / (l.rate - b.burst + 1)) AS t (spacing)
     WHERE p.provider = of_provider;
-END;
+END
+$$;
 
 -- Returns the number of jobs that may be claimed now, or null if it is unlimited. If it is 0, returns the reason and,
 -- if known, the end of the wait. A claim passes lock = true and never waits for the lock.
@@ -297,13 +302,14 @@ $$;
 CREATE FUNCTION durable.add_default_provider(of_contract text) RETURNS void
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
-BEGIN ATOMIC
+AS
+$$
     INSERT INTO durable.provider (provider) VALUES (of_contract) ON CONFLICT DO NOTHING;
     INSERT INTO durable.provider_contract (contract_name, provider)
     SELECT of_contract, of_contract
     WHERE EXISTS (SELECT FROM durable.contract c WHERE c.name = of_contract)
     ON CONFLICT DO NOTHING;
-END;
+$$;
 
 -- Updates holds and circuits from the responses to current leases, before their outcomes are recorded. A response has
 -- either a Retry-After delay or a failure flag. A healthy provider causes no lock and no write.
@@ -366,7 +372,8 @@ $$;
 CREATE FUNCTION durable.current_wait(of_contract text, of_scope bigint) RETURNS TABLE (reason text, until timestamptz)
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
-BEGIN ATOMIC
+AS
+$$
     SELECT w.reason, w.until
     FROM (SELECT (SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = of_contract)) AS p (name),
          LATERAL (SELECT 'paused', NULL FROM durable.matching_pauses(p.name, of_contract, of_scope)
@@ -376,7 +383,7 @@ BEGIN ATOMIC
                   WHERE a.allowed = 0) AS w (reason, until)
     ORDER BY w.reason <> 'paused', w.until DESC NULLS LAST
     LIMIT 1;
-END;
+$$;
 
 -- Returns each provider, followed by those of its scopes that have an override, a hold or an open circuit.
 CREATE FUNCTION durable.list_providers()
@@ -385,7 +392,8 @@ CREATE FUNCTION durable.list_providers()
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET jit = off
-BEGIN ATOMIC
+AS
+$$
     SELECT k.provider, (SELECT o.scope_id FROM durable.scope o WHERE o.scope_key = k.scope),
            ARRAY(SELECT m.contract_name FROM durable.provider_contract m WHERE m.provider = k.provider ORDER BY 1),
            b.concurrency, b.rate, b.period,
@@ -400,7 +408,7 @@ BEGIN ATOMIC
          durable.provider_allowance(k.provider, k.scope, false) a,
          LATERAL (SELECT EXISTS (SELECT FROM durable.matching_pauses(k.provider, '', k.scope))) AS x (paused)
     ORDER BY 1, 2 NULLS FIRST;
-END;
+$$;
 
 CREATE VIEW durable.all_pauses AS
 SELECT nullif(p.provider, '') AS provider, nullif(p.contract_name, '') AS contract_name, s.scope_id, p.paused_at, p.actor, p.reason
