@@ -242,7 +242,9 @@ BEGIN
         WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = job)
             THEN 'the job has not finished'
         WHEN EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = job)
-            THEN 'the completion callback is pending' END;
+            THEN 'the completion callback is pending'
+        WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
+            THEN 'a conflict is not acknowledged' END;
     IF refusal IS NULL AND NOT is_erased THEN
         DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.work_id = job;
         PERFORM durable.purge_jobs(scope, ARRAY [job]);
@@ -279,7 +281,8 @@ BEGIN
     ELSIF refusal IS NULL THEN
         PERFORM durable.lock_exclusively(scope, interval '60 seconds');
         refusal := CASE
-            WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs' END;
+            WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs'
+            WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope) THEN 'a conflict is not acknowledged' END;
     END IF;
     IF refusal IS NOT NULL THEN
         RETURN NEXT;

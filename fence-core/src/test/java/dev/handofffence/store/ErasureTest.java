@@ -70,6 +70,10 @@ class ErasureTest {
 
     database.execute("DELETE FROM durable.dispatch");
     assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "callback");
+
+    database.execute("DELETE FROM durable.completion_event");
+    assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "is not acknowledged");
+    assertThatThrownBy(this::eraseScope).hasMessageContainingAll("DUR425", "is not acknowledged");
   }
 
   @Test
@@ -124,7 +128,8 @@ class ErasureTest {
     ScopedRows.insert(database, "acme");
     assertThat(tablesWithRows("scope_key")).isEqualTo(ScopedRows.tables(database));
     database.unchecked(
-        "DELETE FROM durable.dispatch; DELETE FROM durable.completion_event; UPDATE durable.permit SET state = 'applied'; UPDATE durable.work SET payload = 'x'");
+        "DELETE FROM durable.dispatch; DELETE FROM durable.completion_event; DELETE FROM durable.conflict;"
+            + " UPDATE durable.permit SET state = 'applied'; UPDATE durable.work SET payload = 'x'");
     ScopedRows.insert(database, "other");
     return contents("other");
   }
