@@ -2,6 +2,7 @@ package dev.handofffence.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
@@ -12,6 +13,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OutcomeOrderTest {
 
   @AutoClose private static final Store STORE = new Store();
+  @AutoClose private static final HikariDataSource RUNTIME = pool(STORE.database.runtime());
+  @AutoClose private static final HikariDataSource DISPATCHER = pool(STORE.database.dispatcher());
 
   enum Step {
     WEBHOOK,
@@ -69,11 +73,12 @@ class OutcomeOrderTest {
       check(order, safety, Evidence.applied("paid"));
       check(order, safety, Evidence.rejected("no_funds"));
     }
+    assertThat(STORE.operator().conflicts()).isEmpty();
   }
 
   private static void check(List<Step> order, ProviderSafety safety, Evidence<String> truth)
       throws SQLException {
-    Payment payment = new Payment(STORE, safety);
+    Payment payment = new Payment(STORE, safety, RUNTIME, DISPATCHER);
     payment.reconciler = (work, token) -> truth;
     Runnable respond = payment.freeze(Payment.pending("pi_1"));
     for (Step step : order) {
@@ -97,12 +102,11 @@ class OutcomeOrderTest {
     assertThat(payment.work().result()).isEqualTo(truth.result());
     assertThat(payment.completions).containsExactly(payment.state());
     assertThat(payment.sends).hasValue(1);
-    assertThat(payment.conflicts()).as(description).isEmpty();
   }
 
   /** Delivers a rolled-back, a real, a repeated and a stale webhook. */
   private static void deliver(Payment payment, Evidence<String> truth) throws SQLException {
-    try (Connection tx = STORE.database.runtime().getConnection()) {
+    try (Connection tx = RUNTIME.getConnection()) {
       tx.setAutoCommit(false);
       WorkQueue queue = payment.queue.in(tx);
       queue.complete(payment.contract, "order", "pi_1", Evidence.applied("rolled back"));
@@ -114,5 +118,12 @@ class OutcomeOrderTest {
       queue.complete(payment.contract, "order", "pi_0", Evidence.rejected("stale"));
       tx.commit();
     }
+  }
+
+  private static HikariDataSource pool(DataSource source) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setDataSource(source);
+    pool.setMinimumIdle(0);
+    return pool;
   }
 }

@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.jooq.DSLContext;
 
 /** One job with a contract of its own, driven through the public API with the restricted roles. */
@@ -45,18 +46,31 @@ final class Payment {
   volatile WorkReconciler<String, String> reconciler = (work, token) -> Evidence.unknown();
 
   private final Store store;
+  private final DataSource runtime;
+  private final DataSource dispatcher;
 
   Payment(Store store, ProviderSafety safety) {
+    this(store, safety, store.database.runtime(), store.database.dispatcher());
+  }
+
+  Payment(Store store, ProviderSafety safety, DataSource runtime, DataSource dispatcher) {
+    this.runtime = runtime;
+    this.dispatcher = dispatcher;
     this.store = store;
     contract = Store.definition(safety, Store.MUCH_LATER).notifyOnCompletion();
-    queue = store.queue().scope(Store.newScope());
+    queue = store.queue(runtime).scope(Store.newScope());
     operator = store.operator();
     id = queue.enqueueAndCommit(contract.request("order", "10 EUR")).workId();
   }
 
   /** Runs a new worker once. */
   void run(Body<String, String> body) {
-    store.builder().name("billing-1").register(new Charge(body)).runOnce(1, TIMEOUT);
+    store
+        .builder(runtime)
+        .dispatcher(dispatcher)
+        .name("billing-1")
+        .register(new Charge(body))
+        .runOnce(1, TIMEOUT);
   }
 
   /** Runs whatever is due. A send would succeed. */
