@@ -5,31 +5,39 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The number of jobs with the same contract, state and code. Immutable. */
+/** The number of jobs with the same contract, status and code. Immutable. */
 public final class WorkCount {
 
   private final String contract;
-  private final WorkState state;
+  private final WorkStatus status;
   private final Optional<String> code;
   private final long count;
   private final Duration age;
+  private final Duration failingFor;
 
   /**
    * Creates a count.
    *
    * @param contract the contract name
-   * @param state the state of the jobs
+   * @param status the status of the jobs
    * @param code the suspend reason, the final code or the code of the last attempt
    * @param count the number of jobs
    * @param age how long the oldest job has been due, leased, suspended or finished
+   * @param failingFor see {@link #failingFor()}
    */
   public WorkCount(
-      String contract, WorkState state, Optional<String> code, long count, Duration age) {
+      String contract,
+      WorkStatus status,
+      Optional<String> code,
+      long count,
+      Duration age,
+      Duration failingFor) {
     this.contract = contract;
-    this.state = state;
+    this.status = status;
     this.code = code;
     this.count = count;
     this.age = age;
+    this.failingFor = failingFor;
   }
 
   /** {@return the contract name} */
@@ -39,7 +47,19 @@ public final class WorkCount {
 
   /** {@return the state of the jobs} */
   public WorkState state() {
-    return state;
+    return status.state();
+  }
+
+  /** {@return the status of the jobs} */
+  public WorkStatus status() {
+    return status;
+  }
+
+  /**
+   * {@return for retrying jobs, the time since their earliest unsuccessful attempt; otherwise zero}
+   */
+  public Duration failingFor() {
+    return failingFor;
   }
 
   /**
@@ -69,7 +89,7 @@ public final class WorkCount {
         Locale.ROOT,
         "%s %s%s %,d, oldest %02d:%02d:%02d",
         contract,
-        state,
+        status,
         code.map(text -> " " + text).orElse(""),
         count,
         age.toHours(),

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,48 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkFilter {
 
-  private final @Nullable String key;
-  private final @Nullable WorkState state;
-  private final @Nullable UUID workId;
-  private final @Nullable Long revision;
-  private final @Nullable String scope;
-  private final @Nullable String contract;
-  private final @Nullable String code;
-  private final @Nullable Instant since;
-  private final boolean includesScheduled;
-  private final @Nullable List<WorkRevision> jobs;
+  private final Criteria criteria;
 
-  private WorkFilter(
-      @Nullable String key,
-      @Nullable WorkState state,
-      @Nullable UUID workId,
-      @Nullable Long revision,
-      @Nullable String scope,
-      @Nullable String contract,
-      @Nullable String code,
-      @Nullable Instant since,
-      boolean includesScheduled,
-      @Nullable List<WorkRevision> jobs) {
-    if (jobs != null
-        && Stream.of(key, state, workId, revision, scope, contract, code, since)
-            .anyMatch(Objects::nonNull)) {
-      throw Arguments.invalid("WorkFilter.exactly() cannot be combined with other conditions");
-    }
-    this.key = key;
-    this.state = state;
-    this.workId = workId;
-    this.revision = revision;
-    this.scope = scope;
-    this.contract = contract;
-    this.code = code;
-    this.since = since;
-    this.includesScheduled = includesScheduled;
-    this.jobs = jobs;
+  private WorkFilter(Criteria criteria) {
+    this.criteria = criteria;
   }
 
   /** {@return a filter that matches every job in every scope} */
   public static WorkFilter all() {
-    return new WorkFilter(null, null, null, null, null, null, null, null, false, null);
+    return new WorkFilter(new Criteria());
   }
 
   /**
@@ -73,7 +41,7 @@ public final class WorkFilter {
    * @return the filter
    */
   public static WorkFilter exactly(List<WorkRevision> jobs) {
-    return new WorkFilter(null, null, null, null, null, null, null, null, false, List.copyOf(jobs));
+    return all().with(copy -> copy.jobs = List.copyOf(jobs));
   }
 
   /**
@@ -116,8 +84,7 @@ public final class WorkFilter {
    */
   public WorkFilter withKey(String key) {
     Identifiers.key(key);
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.key = key);
   }
 
   /**
@@ -128,8 +95,11 @@ public final class WorkFilter {
    */
   public WorkFilter withState(WorkState state) {
     Objects.requireNonNull(state, "state");
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(
+        copy -> {
+          copy.state = state;
+          copy.status = null;
+        });
   }
 
   /**
@@ -140,8 +110,32 @@ public final class WorkFilter {
    */
   public WorkFilter withId(UUID workId) {
     Objects.requireNonNull(workId, "workId");
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.workId = workId);
+  }
+
+  /**
+   * Matches jobs with a status. Replaces the state condition with the corresponding state.
+   *
+   * @param status the status
+   * @return a copy with this condition
+   */
+  public WorkFilter withStatus(WorkStatus status) {
+    return withState(Objects.requireNonNull(status, "status").state())
+        .with(copy -> copy.status = status);
+  }
+
+  /**
+   * Matches idempotency keys that start with a prefix, which is case-sensitive and has no
+   * wildcards. Commands apply to all matches. A list that can contain succeeded jobs considers the
+   * last 1,000 matching keys of each scope, in key order.
+   *
+   * @param prefix 1 to 200 printable characters
+   * @return a copy with this condition
+   * @throws FenceException DUR100 if the prefix is invalid
+   */
+  public WorkFilter withKeyPrefix(String prefix) {
+    Identifiers.key(prefix);
+    return with(copy -> copy.keyPrefix = prefix);
   }
 
   /**
@@ -152,8 +146,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    */
   public WorkFilter withRevision(long revision) {
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.revision = revision);
   }
 
   /**
@@ -165,8 +158,7 @@ public final class WorkFilter {
    */
   public WorkFilter withScope(String scope) {
     Identifiers.check("scope", scope);
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.scope = scope);
   }
 
   /**
@@ -178,8 +170,7 @@ public final class WorkFilter {
    */
   public WorkFilter withContract(String contract) {
     Arguments.length("contract", contract, 1, 200);
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.contract = contract);
   }
 
   /**
@@ -192,8 +183,7 @@ public final class WorkFilter {
    */
   public WorkFilter withCode(String code) {
     Arguments.length("code", code, 1, 200);
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.code = code);
   }
 
   /**
@@ -205,8 +195,7 @@ public final class WorkFilter {
    */
   public WorkFilter changedSince(Instant time) {
     Instant since = Arguments.startTime("time", time);
-    return new WorkFilter(
-        key, state, workId, revision, scope, contract, code, since, includesScheduled, jobs);
+    return with(copy -> copy.since = since);
   }
 
   /**
@@ -216,67 +205,125 @@ public final class WorkFilter {
    * @return a copy with this setting
    */
   public WorkFilter includingScheduled() {
-    return new WorkFilter(key, state, workId, revision, scope, contract, code, since, true, jobs);
+    return with(copy -> copy.includesScheduled = true);
   }
 
   /** {@return whether a bulk retry or reschedule may move scheduled jobs} */
   public boolean includesScheduled() {
-    return includesScheduled;
+    return criteria.includesScheduled;
   }
 
   /** {@return the jobs passed to {@link #exactly}, if any} */
   public Optional<List<WorkRevision>> jobs() {
-    return Optional.ofNullable(jobs);
+    return Optional.ofNullable(criteria.jobs);
   }
 
   /** {@return whether the filter identifies its jobs by key, ID or {@link #exactly}} */
   public boolean namesJobs() {
-    return key != null || workId != null || jobs != null;
+    return criteria.key != null || criteria.workId != null || criteria.jobs != null;
   }
 
   /** {@return the idempotency key, if set} */
   public Optional<String> key() {
-    return Optional.ofNullable(key);
+    return Optional.ofNullable(criteria.key);
+  }
+
+  /** {@return the key prefix, if set} */
+  public Optional<String> keyPrefix() {
+    return Optional.ofNullable(criteria.keyPrefix);
+  }
+
+  /** {@return the status, if set} */
+  public Optional<WorkStatus> status() {
+    return Optional.ofNullable(criteria.status);
   }
 
   /** {@return the state, if set} */
   public Optional<WorkState> state() {
-    return Optional.ofNullable(state);
+    return Optional.ofNullable(criteria.state);
   }
 
   /** {@return the job ID, if set} */
   public Optional<UUID> workId() {
-    return Optional.ofNullable(workId);
+    return Optional.ofNullable(criteria.workId);
   }
 
   /** {@return the expected revision, if set} */
   public Optional<Long> revision() {
-    return Optional.ofNullable(revision);
+    return Optional.ofNullable(criteria.revision);
   }
 
   /** {@return the scope, if set} */
   public Optional<String> scope() {
-    return Optional.ofNullable(scope);
+    return Optional.ofNullable(criteria.scope);
   }
 
   /** {@return the contract name, if set} */
   public Optional<String> contract() {
-    return Optional.ofNullable(contract);
+    return Optional.ofNullable(criteria.contract);
   }
 
   /** {@return the code or suspend reason, if set} */
   public Optional<String> code() {
-    return Optional.ofNullable(code);
+    return Optional.ofNullable(criteria.code);
   }
 
   /** {@return the lower bound of the last change, if set} */
   public Optional<Instant> since() {
-    return Optional.ofNullable(since);
+    return Optional.ofNullable(criteria.since);
   }
 
   /** Omits conditions that may identify a customer. */
   @Override
   public String toString() {
-    return "WorkFilter[" + (state == null ? "any state" : state) + "]";
+    return "WorkFilter[" + state().map(WorkState::name).orElse("any state") + "]";
+  }
+
+  private WorkFilter with(Consumer<Criteria> change) {
+    Criteria copy = criteria.copy();
+    change.accept(copy);
+    if (copy.jobs != null && copy.hasCondition()) {
+      throw Arguments.invalid("WorkFilter.exactly() cannot be combined with other conditions");
+    }
+    return new WorkFilter(copy);
+  }
+
+  /** Never modified once it belongs to a filter. */
+  private static final class Criteria {
+    @Nullable String key;
+    @Nullable String keyPrefix;
+    @Nullable WorkState state;
+    @Nullable WorkStatus status;
+    @Nullable UUID workId;
+    @Nullable Long revision;
+    @Nullable String scope;
+    @Nullable String contract;
+    @Nullable String code;
+    @Nullable Instant since;
+    @Nullable List<WorkRevision> jobs;
+    boolean includesScheduled;
+
+    Criteria copy() {
+      Criteria copy = new Criteria();
+      copy.key = key;
+      copy.keyPrefix = keyPrefix;
+      copy.state = state;
+      copy.status = status;
+      copy.workId = workId;
+      copy.revision = revision;
+      copy.scope = scope;
+      copy.contract = contract;
+      copy.code = code;
+      copy.since = since;
+      copy.jobs = jobs;
+      copy.includesScheduled = includesScheduled;
+      return copy;
+    }
+
+    boolean hasCondition() {
+      return Stream.of(
+              key, keyPrefix, state, status, workId, revision, scope, contract, code, since)
+          .anyMatch(Objects::nonNull);
+    }
   }
 }

@@ -47,7 +47,7 @@ public interface WorkOperator {
   /**
    * Counts the jobs that have not succeeded.
    *
-   * @return one count per contract, state and code, largest first
+   * @return one count per contract, status and code, largest first
    */
   List<WorkCount> counts();
 
@@ -136,8 +136,9 @@ public interface WorkOperator {
    * WorkView#notBefore() start time}. The provider key does not change.
    *
    * <p>Unless the filter {@linkplain WorkFilter#namesJobs() names its jobs}, these are skipped
-   * (DUR131): scheduled jobs without {@link WorkFilter#includingScheduled()}, canceled jobs without
-   * {@link WorkFilter#withState}, and rejected jobs without {@link WorkFilter#withCode}.
+   * (DUR131): scheduled jobs without {@link WorkFilter#includingScheduled()} or {@link
+   * WorkStatus#SCHEDULED}, canceled jobs without {@link WorkFilter#withState}, and rejected jobs
+   * without {@link WorkFilter#withCode}.
    *
    * <p>A job is refused if it is leased (DUR116), has succeeded (DUR110), is past its deadline
    * (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous effect that is unsafe

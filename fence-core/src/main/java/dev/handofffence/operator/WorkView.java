@@ -48,6 +48,12 @@ public interface WorkView {
   /** {@return the current state} */
   WorkState state();
 
+  /** {@return the state as the console and the CLI present it} */
+  WorkStatus status();
+
+  /** {@return whether the job is ready and its due time has passed} */
+  boolean isDue();
+
   /** {@return the suspend reason, if the job is suspended} */
   Optional<SuspendReason> suspendReason();
 

@@ -11,13 +11,18 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.Effect;
+import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -153,5 +158,40 @@ class PendingOutcomeTest {
     assertThat(payment.queue.complete(payment.contract, "other", "pi_1", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.NOT_FOUND);
     assertThat(payment.state()).isEqualTo(WorkState.READY);
+  }
+
+  @Test
+  void details_reportTheEffectFromClaimToContradiction() {
+    Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    assertDetails(job, WorkStatus.QUEUED, Effect.NO, "free worker");
+    Runnable finish = job.freeze(Payment.pending("op_1"));
+    assertDetails(job, WorkStatus.RUNNING, Effect.UNKNOWN, "Claimed");
+    assertThat(job.details().runningAttempt().orElseThrow().worker()).isPresent();
+    finish.run();
+    assertDetails(job, WorkStatus.PENDING, Effect.UNKNOWN, "provider");
+    assertThat(job.details().reference()).contains("op_1");
+    job.timeOut();
+    assertDetails(job, WorkStatus.NEEDS_ATTENTION, Effect.UNKNOWN, "did not arrive");
+    job.complete("op_1", Evidence.applied("ch_1"));
+    assertDetails(job, WorkStatus.SUCCEEDED, Effect.YES, "Confirmed");
+    job.complete("op_1", Evidence.rejected("returned"));
+    assertThat(job.details().effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void details_reportAnEffectThatArrivesAfterTheFailure() {
+    Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    job.attempt(key -> Payment.pending("op_1"));
+    job.complete("op_1", Evidence.rejected("declined"));
+    assertDetails(job, WorkStatus.FAILED, Effect.NO, "Rejected");
+    job.complete("op_1", Evidence.applied("ch_1"));
+    assertThat(job.details().effect()).isEqualTo(Effect.YES);
+  }
+
+  private static void assertDetails(Payment job, WorkStatus status, Effect effect, String why) {
+    WorkDetails details = job.details();
+    assertThat(details.work().status()).isEqualTo(status);
+    assertThat(details.effect()).isEqualTo(effect);
+    assertThat(Explanation.of(details.work(), Optional.empty()).text()).contains(why);
   }
 }

@@ -108,7 +108,8 @@ class ApprovedCommandTest {
     timeOut("changed");
     Preview preview =
         operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
-    assertThat(preview.counts()).isEqualTo(Map.of(contract.name() + " suspended timeout", 2L));
+    assertThat(preview.counts())
+        .isEqualTo(Map.of(contract.name() + " needs_attention timeout", 2L));
     operator.resolve(billing.all().withKey("changed"), Evidence.notApplied(), AUDIT);
     operator.retry(billing.all().withKey("changed"), AUDIT);
     enqueue("new");

@@ -23,7 +23,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +66,71 @@ class WorkOperatorTest {
             tuple(charge, WorkState.READY, "", 1L),
             tuple(mail, WorkState.SUSPENDED, "manual_resolution", 1L));
     assertThat(operator.counts()).allMatch(count -> !count.age().isNegative());
+  }
+
+  @Test
+  void status_agreesInListsFiltersAndCounts() {
+    var charge = contract(ProviderSafety.PROVIDER_KEYED);
+    UUID retrying = enqueue(charge, "tenant-a", "order-1");
+    run(charge, DOWN);
+    store.change("dispatch", retrying, "due_at = now() + interval '1 hour'");
+    store.change("permit", retrying, "settled_at = settled_at - interval '11 minutes'");
+    UUID queued = enqueue(charge, "tenant-a", "order-2");
+    UUID scheduled =
+        store
+            .queue()
+            .enqueueAndCommit(charge.request("order-3", "a note").delay(Duration.ofDays(1)))
+            .workId();
+    WorkFilter jobs = WorkFilter.all().withContract(charge.name());
+
+    Map.of(
+            WorkStatus.RETRYING,
+            retrying,
+            WorkStatus.QUEUED,
+            queued,
+            WorkStatus.SCHEDULED,
+            scheduled)
+        .forEach(
+            (status, id) -> {
+              WorkView work = only(operator.list(jobs.withStatus(status), 10));
+              assertThat(work.workId()).isEqualTo(id);
+              assertThat(work.status()).isEqualTo(status);
+              assertThat(Explanation.of(work, operator.waiting(work)).until())
+                  .isEqualTo(status == WorkStatus.QUEUED ? Optional.empty() : work.dueAt());
+              assertThat(operator.counts())
+                  .filteredOn(count -> count.status() == status)
+                  .singleElement()
+                  .matches(count -> (count.failingFor().toMinutes() >= 11) == id.equals(retrying));
+            });
+
+    operator.pause(FlowTarget.ofContract(charge.name()), AuditInfo.reason("outage"));
+    assertThat(operator.list(jobs, 10))
+        .map(work -> Explanation.of(work, operator.waiting(work)))
+        .allMatch(why -> why.text().startsWith("Paused") && why.until().isEmpty());
+  }
+
+  @Test
+  void everyReason_hasItsOwnDescription() {
+    assertThat(Stream.of(SuspendReason.values()).map(SuspendReason::description))
+        .doesNotHaveDuplicates();
+    assertThat(
+            Stream.of(FlowWait.Reason.values())
+                .map(reason -> Explanation.of(new FlowWait(reason, Optional.empty()))))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void keyPrefix_isLiteralInListsAndCommands() {
+    var charge = contract(ProviderSafety.PROVIDER_KEYED);
+    UUID first = enqueue(charge, "tenant-a", "a_%");
+    UUID second = enqueue(charge, "tenant-b", "a_%é");
+    enqueue(charge, "tenant-a", "abc");
+    WorkFilter prefix = WorkFilter.all().withKeyPrefix("a_%");
+
+    assertThat(ids(prefix)).containsExactlyInAnyOrder(first, second);
+    assertThat(operator.cancel(prefix, AuditInfo.reason("test data")).changed()).isEqualTo(2);
+    assertThat(ids(prefix.withStatus(WorkStatus.CANCELED)))
+        .containsExactlyInAnyOrder(first, second);
   }
 
   @Test

@@ -13,7 +13,6 @@ import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -149,7 +148,7 @@ final class BulkCommand {
 
   private void preview(LockedWork work) {
     WorkView view = work.view();
-    String state = work.isScheduled() ? "scheduled" : view.state().name().toLowerCase(Locale.ROOT);
+    String state = WorkStatusSql.text(view.status());
     String label = String.join(" ", view.contractName(), state, view.code().orElse(""));
     previewed.add(seen(view));
     counts.merge(label.strip(), 1L, Long::sum);

@@ -9,6 +9,7 @@ import dev.handofffence.internal.dispatch.Decision;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.function.Function;
@@ -157,7 +158,9 @@ record CommandSpec(
     } else if (work.view().rejected()) {
       return filter.code().isPresent();
     }
-    return !work.isScheduled() || filter.includesScheduled();
+    return !work.isScheduled()
+        || filter.includesScheduled()
+        || filter.status().orElse(null) == WorkStatus.SCHEDULED;
   }
 
   private static @Nullable Problem retryRefusal(LockedWork work) {

@@ -14,7 +14,6 @@ import static org.jooq.impl.DSL.min;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
-import dev.handofffence.WorkState;
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Columns;
@@ -23,14 +22,15 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Locale;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Record4;
+import org.jooq.Record5;
 import org.jooq.Select;
+import org.jooq.SortField;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
@@ -41,11 +41,10 @@ final class CountSql {
   private static final Field<String> CODE = Columns.named("code", SQLDataType.CLOB);
   private static final Field<Long> NUMBER = count().cast(SQLDataType.BIGINT).as("number");
   private static final Field<Instant> SINCE = Columns.named("since", SQLDataType.INSTANT);
-  private static final Field<Duration> AGE =
-      field(
-              "({0} - {1})",
-              CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), min(SINCE))
-          .as("age");
+  private static final Field<Instant> FIRST_FAILURE =
+      Columns.named("first_failure", SQLDataType.INSTANT);
+  private static final Field<Duration> AGE = ageOfOldest(SINCE).as("age");
+  private static final Field<Duration> FAILING_FOR = ageOfOldest(FIRST_FAILURE).as("failing_for");
 
   static final Statement COUNTS = counts();
 
@@ -53,17 +52,22 @@ final class CountSql {
 
   private CountSql() {}
 
+  private static Field<Duration> ageOfOldest(Field<Instant> time) {
+    return field(
+        "({0} - {1})", CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), min(time));
+  }
+
   private static Statement counts() {
     Table<?> jobs = unfinished().unionAll(withoutEffect()).asTable("jobs");
     return Statement.ofRows(
-        select(CONTRACT.NAME, STATE, CODE, NUMBER, AGE)
+        select(CONTRACT.NAME, STATE, CODE, NUMBER, AGE, FAILING_FOR)
             .from(SearchSql.GIVEN_SCOPES, lateral(jobs))
             .join(CONTRACT)
             .on(CONTRACT.CONTRACT_KEY.eq(column(jobs, CONTRACT.CONTRACT_KEY)))
             .groupBy(CONTRACT.NAME, STATE, CODE));
   }
 
-  private static Select<Record4<Long, String, String, Instant>> unfinished() {
+  private static Select<Record5<Long, String, String, Instant, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
     Condition isOld = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
     Condition isPending =
@@ -71,46 +75,61 @@ final class CountSql {
             .REASON
             .eq(inline(SuspendReason.awaiting_outcome))
             .and(DISPATCH.DUE_AT.gt(SessionSettings.clock()));
-    Field<String> lastCode =
-        field(
-            select(PERMIT.CODE)
-                .from(PERMIT)
-                .where(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
-                .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
-                .and(PERMIT.CODE.isNotNull())
-                .orderBy(PERMIT.LEASE_GENERATION.desc())
-                .limit(inline(1)));
+    Field<String> lastCode = ofFailedAttempt(PERMIT.CODE, PERMIT.LEASE_GENERATION.desc());
+    Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
+    Field<String> state =
+        when(isOld, inline("suspended"))
+            .when(isPending, inline("pending"))
+            .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
     return select(
             DISPATCH.CONTRACT_KEY,
-            when(isOld, inline("suspended"))
-                .when(isPending, inline("pending"))
-                .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB))
+            WorkStatusSql.of(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)
                 .as(STATE),
             when(isSuspended, DISPATCH.REASON.cast(SQLDataType.CLOB))
                 .when(isOld, inline("epoch_changed"))
                 .when(DISPATCH.ATTEMPT.gt(inline(0)), lastCode)
                 .as(CODE),
-            coalesce(DISPATCH.LEASED_AT, DISPATCH.DUE_AT).as(SINCE))
+            coalesce(DISPATCH.LEASED_AT, DISPATCH.DUE_AT).as(SINCE),
+            when(isSuspended.not().and(DISPATCH.LEASE_GENERATION.gt(inline(0))), firstFailure)
+                .as(FIRST_FAILURE))
         .from(DISPATCH)
         .where(DISPATCH.SCOPE_KEY.eq(SearchSql.GIVEN));
   }
 
-  private static Select<Record4<Long, String, String, Instant>> withoutEffect() {
+  private static Select<Record5<Long, String, String, Instant, Instant>> withoutEffect() {
     return select(
-            WORK.CONTRACT_KEY, WORK.FINAL_STATE.cast(SQLDataType.CLOB), WORK.CODE, WORK.FINISHED_AT)
+            WORK.CONTRACT_KEY,
+            WORK.FINAL_STATE.cast(SQLDataType.CLOB),
+            WORK.CODE,
+            WORK.FINISHED_AT,
+            WORK.FINISHED_AT)
         .from(WORK)
         .where(WORK.SCOPE_KEY.eq(SearchSql.GIVEN))
         .and(WORK.FINAL_STATE.isNotNull())
         .and(WORK.PAYLOAD.isNotNull());
   }
 
+  private static <T> Field<T> ofFailedAttempt(Field<T> column, SortField<?> order) {
+    return field(
+        select(column)
+            .from(PERMIT)
+            .where(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
+            .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
+            .and(PERMIT.CODE.isNotNull())
+            .orderBy(order)
+            .limit(inline(1)));
+  }
+
   static WorkCount read(Row row) {
     Duration age = row.get(AGE);
+    Duration failingFor = row.get(FAILING_FOR);
+    WorkStatus status = WorkStatusSql.read(row.get(STATE));
     return new WorkCount(
         row.get(CONTRACT.NAME),
-        WorkState.valueOf(row.get(STATE).toUpperCase(Locale.ROOT)),
+        status,
         Optional.ofNullable(row.get(CODE)),
         row.get(NUMBER),
-        age.isNegative() ? Duration.ZERO : age);
+        age.isNegative() ? Duration.ZERO : age,
+        status == WorkStatus.RETRYING && failingFor != null ? failingFor : Duration.ZERO);
   }
 }

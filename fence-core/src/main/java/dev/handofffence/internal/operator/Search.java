@@ -63,6 +63,13 @@ final class Search {
     };
   }
 
+  /** A list uses the key index for a prefix, unless the other candidates are already few. */
+  static Source listSource(WorkFilter filter) {
+    Source source = source(filter, Source.ALL);
+    boolean isLarge = source == Source.ALL || source == Source.SUCCEEDED;
+    return isLarge && filter.keyPrefix().isPresent() ? Source.BY_KEY_PREFIX : source;
+  }
+
   /** Returns the newest matches within the scan limit. */
   List<WorkView> first(int limit) {
     List<WorkView> found = new ArrayList<>();

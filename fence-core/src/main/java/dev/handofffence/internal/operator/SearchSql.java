@@ -53,6 +53,8 @@ import org.jooq.impl.SQLDataType;
 final class SearchSql {
 
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
+  private static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
+  private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
   private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
@@ -62,6 +64,8 @@ final class SearchSql {
   /** The candidate set to which the filter is applied. */
   enum Source {
     BY_KEY,
+    /** The last keys with a prefix. Incomplete, so commands must not use it. */
+    BY_KEY_PREFIX,
     BY_ID,
     /** Ready, leased and suspended. */
     UNFINISHED,
@@ -78,6 +82,8 @@ final class SearchSql {
     FAILING_CALL,
     ALL
   }
+
+  private static final int MAX_PREFIX_MATCHES = 1_000;
 
   /** The initial cursor, which sorts after every job ID. */
   static final UUID MAX_ID = new UUID(-1, -1);
@@ -112,6 +118,7 @@ final class SearchSql {
           Map.entry(
               Source.BY_ID,
               query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey()))),
+          Map.entry(Source.BY_KEY_PREFIX, query(byKeyPrefix())),
           Map.entry(Source.UNFINISHED, query(unfinished(trueCondition()))),
           Map.entry(Source.SUSPENDED, query(suspended())),
           Map.entry(Source.LEASED, query(leased())),
@@ -140,6 +147,8 @@ final class SearchSql {
         .set(SCOPE_KEYS, scopeKeys)
         .set(CommandPreambleSql.SCOPE_ID, filter.scope().orElse(ANY))
         .set(KEY, filter.key().orElse(ANY))
+        .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
+        .set(STATUS, filter.status().map(WorkStatusSql::text).orElse(ANY))
         .set(CommandPreambleSql.WORK_ID, filter.workId().orElse(CommandPreambleSql.NO_WORK))
         .set(STATE, filter.state().map(state -> state.name().toLowerCase(Locale.ROOT)).orElse(ANY))
         .set(CONTRACT_NAME, filter.contract().orElse(ANY))
@@ -174,6 +183,11 @@ final class SearchSql {
   private static Condition matches(Table<?> job) {
 
     return isAnyOr(STATE, column(job, WORK_STATE.STATE))
+        .and(isAnyOr(STATUS, column(job, WorkViewSql.STATUS)))
+        .and(
+            condition(
+                "pg_catalog.starts_with({0}, {1})",
+                column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
         .and(isAnyOr(CommandPreambleSql.SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
         .and(isAnyOr(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
@@ -190,6 +204,23 @@ final class SearchSql {
 
   private static Select<Record2<Long, UUID>> jobs(Condition condition) {
     return ofEachScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
+  }
+
+  /** Uses a range, because a generic plan cannot derive one from a pattern. */
+  private static Select<Record2<Long, UUID>> byKeyPrefix() {
+    Field<String> end =
+        KEY_PREFIX.concat(
+            field("pg_catalog.chr({0})", SQLDataType.VARCHAR, inline(Character.MAX_CODE_POINT)));
+    Table<?> keys =
+        select(WORK.WORK_ID)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(GIVEN))
+            .and(WORK.IDEMPOTENCY_KEY.between(KEY_PREFIX, end))
+            .orderBy(WORK.IDEMPOTENCY_KEY.desc())
+            .limit(inline(MAX_PREFIX_MATCHES))
+            .asTable("keys");
+    Field<UUID> id = column(keys, WORK.WORK_ID);
+    return select(GIVEN, id).from(GIVEN_SCOPES, lateral(keys)).where(id.lt(BEFORE));
   }
 
   private static Select<Record2<Long, UUID>> byProviderKey() {

@@ -4,7 +4,6 @@ import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -93,7 +92,7 @@ public final class StoreOperator implements WorkOperator {
           .forEach(
               count ->
                   counts.merge(
-                      List.of(count.contract(), count.state(), count.code()),
+                      List.of(count.contract(), count.status(), count.code()),
                       count,
                       StoreOperator::sum));
     }
@@ -103,8 +102,17 @@ public final class StoreOperator implements WorkOperator {
   }
 
   private static WorkCount sum(WorkCount a, WorkCount b) {
-    Duration oldest = a.age().compareTo(b.age()) > 0 ? a.age() : b.age();
-    return new WorkCount(a.contract(), a.state(), a.code(), a.count() + b.count(), oldest);
+    return new WorkCount(
+        a.contract(),
+        a.status(),
+        a.code(),
+        a.count() + b.count(),
+        longer(a.age(), b.age()),
+        longer(a.failingFor(), b.failingFor()));
+  }
+
+  private static Duration longer(Duration a, Duration b) {
+    return a.compareTo(b) > 0 ? a : b;
   }
 
   @Override
@@ -117,8 +125,7 @@ public final class StoreOperator implements WorkOperator {
     List<WorkView> found = new ArrayList<>();
     store();
     for (Long[] scopes : scopeKeyBatches(filter)) {
-      found.addAll(
-          new Search(dataSource, filter, scopes, Search.source(filter, Source.ALL)).first(limit));
+      found.addAll(new Search(dataSource, filter, scopes, Search.listSource(filter)).first(limit));
     }
     found.sort(Comparator.comparing((WorkView work) -> work.workId().toString()).reversed());
     return List.copyOf(found.subList(0, Math.min(limit, found.size())));

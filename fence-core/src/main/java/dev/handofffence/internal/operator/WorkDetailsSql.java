@@ -1,6 +1,7 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
@@ -11,6 +12,7 @@ import static org.jooq.impl.DSL.min;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -18,6 +20,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
@@ -28,9 +31,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jooq.Field;
 import org.jooq.Record;
 import org.jooq.Select;
@@ -90,7 +95,15 @@ final class WorkDetailsSql {
                   WORK_HISTORY.EVENT),
               List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON)));
 
-  static final Script READ = Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY);
+  static final Statement OUTCOMES =
+      Statement.ofRows(
+          lastOf(
+              OUTCOME.SCOPE_KEY,
+              OUTCOME.WORK_ID,
+              List.of(OUTCOME.RECORDED_AT),
+              List.of(OUTCOME.KIND, OUTCOME.REFERENCE)));
+
+  static final Script READ = Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY, OUTCOMES);
 
   private WorkDetailsSql() {}
 
@@ -102,7 +115,34 @@ final class WorkDetailsSql {
     return new WorkDetails(
         work,
         oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
-        oldestFirst(results.of(HISTORY), WorkDetailsSql::entry));
+        oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
+        effect(work, results.of(OUTCOMES)),
+        Stream.concat(
+                results.of(PERMITS).stream().map(row -> row.get(PERMIT.REFERENCE)),
+                results.of(OUTCOMES).stream().map(row -> row.get(OUTCOME.REFERENCE)))
+            .filter(Objects::nonNull)
+            .findFirst());
+  }
+
+  /** A late outcome does not change the state of a finished job, so the state alone can mislead. */
+  private static Effect effect(WorkView work, Rows outcomes) {
+    if (work.state() == WorkState.SUCCEEDED) {
+      return hasOutcome(outcomes, "rejected", work.changedAt()) ? Effect.UNKNOWN : Effect.YES;
+    } else if (hasOutcome(outcomes, "applied", Instant.MIN)) {
+      return Effect.YES;
+    }
+    boolean isOpen =
+        work.state().isTerminal()
+            ? hasOutcome(outcomes, "pending", work.changedAt())
+            : work.ambiguous() || work.leaseExpiresAt().isPresent();
+    return isOpen ? Effect.UNKNOWN : Effect.NO;
+  }
+
+  private static boolean hasOutcome(Rows outcomes, String kind, Instant after) {
+    return outcomes.stream()
+        .anyMatch(
+            row ->
+                kind.equals(row.get(OUTCOME.KIND)) && row.get(OUTCOME.RECORDED_AT).isAfter(after));
   }
 
   private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> read) {

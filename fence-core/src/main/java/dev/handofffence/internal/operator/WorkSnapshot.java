@@ -3,6 +3,7 @@ package dev.handofffence.internal.operator;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.Optional;
@@ -20,6 +21,8 @@ record WorkSnapshot(
     ProviderSafety providerSafety,
     String resultFormat,
     WorkState state,
+    WorkStatus status,
+    boolean isDue,
     Optional<SuspendReason> suspendReason,
     Optional<String> code,
     long revision,

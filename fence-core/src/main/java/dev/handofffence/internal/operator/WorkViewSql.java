@@ -56,6 +56,14 @@ final class WorkViewSql {
               coalesce(WORK_STATE.REPEAT_UNTIL, TimeLimitsSql.windowEnd(WORK_STATE.ENQUEUED_AT)))
           .as(WORK_STATE.REPEAT_UNTIL);
 
+  static final Field<String> STATUS =
+      WorkStatusSql.of(
+              WORK_STATE.STATE, WORK_STATE.ATTEMPT, WORK_STATE.DUE_AT, WORK_STATE.NOT_BEFORE)
+          .as("status");
+
+  private static final Field<Boolean> IS_DUE =
+      field(WORK_STATE.DUE_AT.le(WorkStatusSql.NOW)).as("is_due");
+
   static final List<Field<?>> COLUMNS =
       List.of(
           WORK_STATE.WORK_ID,
@@ -69,6 +77,8 @@ final class WorkViewSql {
           CONTRACT.RESULT_FORMAT,
           CONTRACT.MAX_ATTEMPTS,
           WORK_STATE.STATE,
+          STATUS,
+          IS_DUE,
           WORK_STATE.REASON,
           CODE,
           WORK_STATE.REVISION,
@@ -124,6 +134,8 @@ final class WorkViewSql {
         ProviderSafety.valueOf(row.get(CONTRACT.PROVIDER_SAFETY).name().toUpperCase(Locale.ROOT)),
         row.get(CONTRACT.RESULT_FORMAT),
         state,
+        WorkStatusSql.read(row.get(STATUS)),
+        state == WorkState.READY && row.get(IS_DUE),
         Optional.ofNullable(row.get(WORK_STATE.REASON))
             .filter(reason -> state == WorkState.SUSPENDED)
             .map(reason -> SuspendReason.valueOf(reason.toUpperCase(Locale.ROOT))),

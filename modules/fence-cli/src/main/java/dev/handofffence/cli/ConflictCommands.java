@@ -4,6 +4,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -27,16 +28,17 @@ final class ConflictCommands {
   static final class ListConflicts extends StoreCommand {
     @Override
     public Integer call() {
+      List<WorkConflict> conflicts = operator().conflicts();
       Rows rows =
           Rows.of(
               "key", "scope", "contract", "state", "kind", "source", "reference", "recorded", "id");
-      for (WorkConflict conflict : operator().conflicts()) {
+      for (WorkConflict conflict : conflicts) {
         WorkView work = conflict.work();
         rows.add(
             work.key(),
             work.scope(),
             work.contractName(),
-            work.state(),
+            work.status(),
             conflict.kind(),
             conflict.source(),
             conflict.reference(),
@@ -44,6 +46,9 @@ final class ConflictCommands {
             id(conflict));
       }
       rows.print(out(), asJson);
+      if (conflicts.size() == MAX_ROWS) {
+        err().println("Showing the oldest " + MAX_ROWS + " conflicts. There may be more.");
+      }
       return Exit.OK;
     }
   }

@@ -1,8 +1,8 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +18,12 @@ final class FilterOptions {
       description = "An idempotency key, such as order-4711, a job ID or a provider key.")
   private @Nullable String key;
 
+  @Option(
+      names = "--key-prefix",
+      paramLabel = "TEXT",
+      description = "Filters by the start of the idempotency key.")
+  private @Nullable String keyPrefix;
+
   @Option(names = "--scope", paramLabel = "NAME", description = "Filters by scope.")
   private @Nullable String scope;
 
@@ -25,7 +31,7 @@ final class FilterOptions {
       names = "--state",
       paramLabel = "STATE",
       description = "Filters by state: ${COMPLETION-CANDIDATES}.")
-  private @Nullable WorkState state;
+  private @Nullable WorkStatus state;
 
   @Option(names = "--contract", paramLabel = "NAME", description = "Filters by contract name.")
   private @Nullable String contract;
@@ -48,7 +54,12 @@ final class FilterOptions {
   }
 
   private boolean isFiltered() {
-    return scope != null || state != null || contract != null || code != null || since != null;
+    return keyPrefix != null
+        || scope != null
+        || state != null
+        || contract != null
+        || code != null
+        || since != null;
   }
 
   String noMatchMessage() {
@@ -56,7 +67,9 @@ final class FilterOptions {
         ? "No jobs match."
         : "No job has the key or ID "
             + key
-            + (isFiltered() ? " and matches the other filters." : ". Keys must match exactly.");
+            + (isFiltered()
+                ? " and matches the other filters."
+                : ". Keys must match exactly; try --key-prefix.");
   }
 
   /**
@@ -65,7 +78,8 @@ final class FilterOptions {
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
     filter = scope == null ? filter : filter.withScope(scope);
-    filter = state == null ? filter : filter.withState(state);
+    filter = state == null ? filter : filter.withStatus(state);
+    filter = keyPrefix == null ? filter : filter.withKeyPrefix(keyPrefix);
     filter = contract == null ? filter : filter.withContract(contract);
     filter = code == null ? filter : filter.withCode(code);
     filter = since == null ? filter : filter.changedSince(since);

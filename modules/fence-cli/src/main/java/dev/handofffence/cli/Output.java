@@ -59,7 +59,7 @@ final class Output {
           work.key(),
           work.scope(),
           work.contractName(),
-          work.state(),
+          work.status(),
           reason(work),
           work.attempt(),
           work.changedAt(),

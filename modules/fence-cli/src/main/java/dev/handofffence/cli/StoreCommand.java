@@ -1,7 +1,9 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,6 +14,9 @@ import picocli.CommandLine.Spec;
 /** The base class of commands that connect to the database. */
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 abstract class StoreCommand implements Callable<Integer> {
+
+  /** The maximum length of the lists that {@link WorkOperator} returns. */
+  static final int MAX_ROWS = 1_000;
 
   @Mixin ConnectionOptions database;
 
@@ -31,6 +36,18 @@ abstract class StoreCommand implements Callable<Integer> {
 
   final WorkOperator operator() {
     return WorkOperator.of(database.dataSource());
+  }
+
+  /** Lists jobs, and reports on standard error if the list is truncated. */
+  final List<WorkView> list(FilterOptions filters, int limit, String advice) {
+    WorkOperator operator = operator();
+    List<WorkView> jobs =
+        operator.list(filters.filter(operator), limit > 0 && limit < MAX_ROWS ? limit + 1 : limit);
+    if (jobs.size() <= limit && jobs.size() < MAX_ROWS) {
+      return jobs;
+    }
+    err().printf("Showing only the newest %,d matches. %s%n", limit, advice);
+    return jobs.subList(0, limit);
   }
 
   /** Returns the exit code of a search, and prints a message if nothing matched. */

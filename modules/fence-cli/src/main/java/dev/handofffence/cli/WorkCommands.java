@@ -3,12 +3,18 @@ package dev.handofffence.cli;
 import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Effect;
+import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -50,43 +56,66 @@ final class WorkCommands {
 
     @Override
     public Integer call() {
-      WorkOperator operator = operator();
-      Rows jobs = Output.jobs(operator.list(filters.filter(operator), limit));
+      Rows jobs = Output.jobs(list(filters, limit, "Raise --limit or add a filter."));
       jobs.print(out(), asJson);
       return found(!jobs.isEmpty(), filters);
     }
   }
 
-  @Command(name = "show", description = "Shows a job's state, history and suggested next command.")
+  @Command(
+      name = "show",
+      description =
+          "Shows whether a job's effect happened, its state, history and suggested next command.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Show extends StoreCommand {
 
     private static final int MAX_JOBS = 10;
+
+    @Option(
+        names = "--result",
+        description = "Also prints the provider's result, which is application data.")
+    private boolean showsResult;
 
     @Mixin private FilterOptions filters;
 
     @Override
     public Integer call() {
       WorkOperator operator = operator();
-      List<WorkView> jobs = operator.list(filters.filter(operator), MAX_JOBS);
+      List<WorkView> jobs = list(filters, MAX_JOBS, "Pass a key or add a filter.");
       for (WorkView work : jobs) {
         show(operator.details(work));
       }
       return found(!jobs.isEmpty(), filters);
     }
 
+    private Optional<String> result(WorkView work) {
+      return operator()
+          .content(work)
+          .flatMap(WorkContent::result)
+          .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
     private void show(WorkDetails details) {
       WorkView work = details.work();
       Optional<FlowWait> waiting = operator().waiting(work);
+      Explanation why = Explanation.of(work, waiting);
+      Optional<PermitView> running = details.runningAttempt();
       Rows fields =
           Rows.of(
               "key",
-              "id",
+              "effect",
+              "state",
+              "why",
+              "until",
+              "worker",
+              "runningSince",
               "providerKey",
+              "reference",
+              "result",
+              "id",
               "scope",
               "contract",
               "safety",
-              "state",
               "code",
               "attempt",
               "enqueued",
@@ -95,19 +124,25 @@ final class WorkCommands {
               "deadline",
               "cancelRequested",
               "waiting",
-              "waitingUntil",
               "revision",
               "next",
               "history");
       Rows history = Output.history(details);
       fields.add(
           work.key(),
-          work.workId(),
+          details.effect(),
+          work.status(),
+          why.text(),
+          why.until(),
+          running.flatMap(PermitView::worker),
+          running.map(PermitView::grantedAt),
           work.providerKey(),
+          details.reference(),
+          showsResult ? result(work) : null,
+          work.workId(),
           work.scope(),
           work.contractName() + "/" + work.contractVersion(),
           work.providerSafety(),
-          work.state(),
           Output.reason(work).isEmpty() ? null : Output.reason(work),
           work.attempt(),
           work.enqueuedAt(),
@@ -116,9 +151,10 @@ final class WorkCommands {
           work.deadline(),
           work.cancelRequestedAt(),
           waiting.map(FlowCommands::reason),
-          waiting.flatMap(FlowWait::until),
           work.revision(),
-          Output.next(work),
+          details.effect() != Effect.NO && work.status() == WorkStatus.FAILED
+              ? "an outcome arrived after the job had failed; run: fence conflicts list"
+              : Output.next(work),
           asJson ? history : null);
       fields.printOne(out(), asJson);
       if (!asJson) {
@@ -140,7 +176,7 @@ final class WorkCommands {
     @Override
     public Integer call() {
       WorkOperator operator = operator();
-      List<WorkView> jobs = operator.list(filters.filter(operator), Show.MAX_JOBS);
+      List<WorkView> jobs = list(filters, Show.MAX_JOBS, "Pass a key or add a filter.");
       Rows rows = Rows.of("key", "at", "source", "number", "exception", "message", "stackTrace");
       for (WorkView work : jobs) {
         for (WorkError error : operator.errors(work)) {

@@ -162,6 +162,25 @@ class FenceTest {
   }
 
   @Test
+  void truncatedList_saysSo() {
+    run("batch-1", "lost");
+    run("batch-2", "lost");
+
+    Shell.Result one = SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "1");
+    assertThat(one.out()).contains("batch-2", "NEEDS_ATTENTION").doesNotContain("batch-1");
+    assertThat(one.err()).contains("Showing only the newest 1");
+    assertThat(SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "2").err())
+        .isEmpty();
+    for (String key : List.of("batch-1", "batch-2")) {
+      assertThat(SHELL.fence("work", "show", key).out()).containsPattern("effect +UNKNOWN");
+      SHELL.fence("work", "resolve", key, "--applied", "--result", "ch_9", "--reason", "checked");
+      assertThat(SHELL.fence("work", "show", key, "--result").out())
+          .containsPattern("effect +YES")
+          .containsPattern("result +ch_9");
+    }
+  }
+
+  @Test
   void resultWithNotApplied_isAUsageError() {
     assertThat(
             SHELL
@@ -175,7 +194,7 @@ class FenceTest {
   void ambiguousJob_isFoundByKeyAndResolved() {
     run("order-4711", "lost");
 
-    assertThat(SHELL.fence("work", "list", "--state", "suspended").out())
+    assertThat(SHELL.fence("work", "list", "--state", "needs_attention").out())
         .contains("order-4711")
         .contains("manual_resolution");
     assertThat(SHELL.fence("work", "retry", "order-4711", "--reason", "again"))

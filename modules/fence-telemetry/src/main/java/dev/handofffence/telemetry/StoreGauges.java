@@ -11,6 +11,7 @@ import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
@@ -142,7 +143,8 @@ final class StoreGauges implements AutoCloseable {
             .toList(),
         true);
     retrying.register(
-        rows(counts, each -> each.state() == WorkState.READY && each.code().isPresent()), true);
+        rows(counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent()),
+        true);
     suspended.register(rows(counts, each -> each.state() == WorkState.SUSPENDED), true);
     pending.register(rows(counts, each -> each.state() == WorkState.PENDING), true);
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowTarget;
@@ -12,6 +11,7 @@ import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import dev.handofffence.worker.WorkerHealth.State;
@@ -110,25 +110,33 @@ class WorkMetricsTest {
       store.show(
           List.of(
               new WorkCount(
-                  "charge-card", WorkState.READY, Optional.empty(), 3, Duration.ofSeconds(90)),
+                  "charge-card",
+                  WorkStatus.QUEUED,
+                  Optional.empty(),
+                  3,
+                  Duration.ofSeconds(90),
+                  Duration.ZERO),
               new WorkCount(
                   "charge-card",
-                  WorkState.READY,
+                  WorkStatus.RETRYING,
                   Optional.of("provider_503"),
                   2,
-                  Duration.ofSeconds(5)),
+                  Duration.ofSeconds(5),
+                  Duration.ZERO),
               new WorkCount(
                   "charge-card",
-                  WorkState.SUSPENDED,
+                  WorkStatus.NEEDS_ATTENTION,
                   Optional.of("ambiguous_outcome"),
                   1,
-                  Duration.ofDays(1)),
+                  Duration.ofDays(1),
+                  Duration.ZERO),
               new WorkCount(
                   "charge-card",
-                  WorkState.FAILED,
+                  WorkStatus.FAILED,
                   Optional.of("declined"),
                   7,
-                  Duration.ofDays(2))));
+                  Duration.ofDays(2),
+                  Duration.ZERO)));
     }
   }
 

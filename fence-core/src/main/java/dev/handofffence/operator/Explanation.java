@@ -1,0 +1,84 @@
+package dev.handofffence.operator;
+
+import dev.handofffence.Problem;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Why a job has its {@linkplain WorkView#status() status}, and how long it waits.
+ *
+ * @param text an English phrase for display; the wording may change in any release
+ * @param until when the wait ends, by the database clock; empty if the job does not wait for a time
+ */
+public record Explanation(String text, Optional<Instant> until) {
+
+  /**
+   * Explains a job. If it waits for both its due time and flow control, the longer wait is
+   * reported.
+   *
+   * @param work the job
+   * @param flow the result of {@link WorkOperator#waiting} for the job
+   * @return the explanation
+   */
+  public static Explanation of(WorkView work, Optional<FlowWait> flow) {
+    return flow.filter(wait -> outlastsDueTime(wait, work))
+        .map(Explanation::of)
+        .orElseGet(() -> ofStatus(work));
+  }
+
+  /**
+   * Explains a flow control wait.
+   *
+   * @param wait the wait of a job or provider
+   * @return the explanation
+   */
+  public static Explanation of(FlowWait wait) {
+    String text =
+        switch (wait.reason()) {
+          case PAUSED -> "Paused until an operator resumes it";
+          case CIRCUIT_OPEN -> "The circuit breaker is open";
+          case THROTTLED -> "Throttled by the provider";
+          case RATE_LIMIT -> "Waiting for the rate limit";
+          case CONCURRENCY_LIMIT -> "At the concurrency limit until a running job finishes";
+        };
+    return new Explanation(text, wait.until());
+  }
+
+  private static boolean outlastsDueTime(FlowWait wait, WorkView work) {
+    if (wait.reason() == FlowWait.Reason.CONCURRENCY_LIMIT) {
+      return work.isDue();
+    }
+    return wait.until().orElse(Instant.MAX).isAfter(work.dueAt().orElse(Instant.MAX));
+  }
+
+  private static Explanation ofStatus(WorkView work) {
+    return switch (work.status()) {
+      case SCHEDULED -> new Explanation("Waiting for its start time", work.dueAt());
+      case QUEUED, RETRYING ->
+          work.isDue()
+              ? untimed("Waiting for a free worker")
+              : new Explanation("Backing off", work.dueAt());
+      case RUNNING -> untimed("Claimed by a worker");
+      case PENDING -> new Explanation("Waiting for the provider's outcome", work.dueAt());
+      case NEEDS_ATTENTION ->
+          untimed(
+              isResolved(work)
+                  ? "Waiting for an operator to retry or cancel it"
+                  : work.suspendReason().orElseThrow().description());
+      case SUCCEEDED -> untimed("Confirmed");
+      case FAILED ->
+          untimed(work.rejected() ? "Rejected by the provider" : "No further attempt is planned");
+      case CANCELED -> untimed("Canceled before it completed");
+    };
+  }
+
+  /** A job keeps its suspend reason after an operator has ruled out the effect. */
+  private static boolean isResolved(WorkView work) {
+    return !work.ambiguous()
+        && work.suspendReason().orElseThrow().problem() == Problem.AMBIGUOUS_OUTCOME;
+  }
+
+  private static Explanation untimed(String text) {
+    return new Explanation(text, Optional.empty());
+  }
+}

@@ -1,0 +1,39 @@
+package dev.handofffence.operator;
+
+import dev.handofffence.WorkState;
+
+/**
+ * The state of a job as the console and the CLI present it. It is derived from the stored {@link
+ * WorkState} and the database clock.
+ */
+public enum WorkStatus {
+  /** Waiting for the start time of a delay, {@code runAt}, reschedule or snooze. */
+  SCHEDULED(WorkState.READY),
+  /** Due, and waiting for a worker or for flow control. */
+  QUEUED(WorkState.READY),
+  /** Claimed by a worker. */
+  RUNNING(WorkState.LEASED),
+  /** Waiting for another attempt. An earlier attempt may have had an effect. */
+  RETRYING(WorkState.READY),
+  /** Accepted by the provider, which reports the outcome later. */
+  PENDING(WorkState.PENDING),
+  /** Suspended until an operator or a reconciler acts. */
+  NEEDS_ATTENTION(WorkState.SUSPENDED),
+  /** The effect occurred. */
+  SUCCEEDED(WorkState.SUCCEEDED),
+  /** Failed without an effect. */
+  FAILED(WorkState.FAILED),
+  /** Canceled without an effect. */
+  CANCELED(WorkState.CANCELED);
+
+  private final WorkState state;
+
+  WorkStatus(WorkState state) {
+    this.state = state;
+  }
+
+  /** {@return the corresponding state of protocol section 2} */
+  public WorkState state() {
+    return state;
+  }
+}
