@@ -21,7 +21,6 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,18 +46,7 @@ final class FlowFixture implements AutoCloseable {
   static WorkExecutor<String, String> sending(
       WorkContract<String, String> contract, Body<String, String> provider) {
     return new Application.Executor<>(
-        contract,
-        work -> {
-          List<WorkExit<String>> response = new ArrayList<>();
-          WorkExit<String> exit =
-              work.handOff(tx -> true)
-                  .thenSend(
-                      key -> {
-                        response.add(provider.run(work));
-                        return "sent";
-                      });
-          return response.isEmpty() ? exit : response.get(0);
-        });
+        contract, work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work)));
   }
 
   void enqueue(WorkContract<String, String> contract, int jobsPerScope, String... scopes) {

@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -40,11 +41,12 @@ class RecoveryTest {
     WorkContract<String, String> contract = Store.definition(safety);
     Worker.Builder worker = newWorker(contract);
     UUID work = lost(contract);
+    UUID key = store.operator().list(WorkFilter.byId(work), 1).get(0).providerKey();
 
     WorkerFixture.until(() -> worker.runOnce(8, Duration.ofMinutes(5)).succeeded() == 1);
 
     assertThat(store.permits(work)).isEqualTo("unresolved applied");
-    assertThat(sent).containsExactly(work);
+    assertThat(sent).containsExactly(key);
   }
 
   @ParameterizedTest

@@ -18,14 +18,8 @@ public final class AttemptOutcome {
    *
    * @param code the code to record in the history; null for a success
    * @param result the encoded result of a success, or null
-   */
-  public AttemptOutcome(Claim claim, Exit exit, @Nullable String code, byte @Nullable [] result) {
-    this(claim, exit, code, result, null, null);
-  }
-
-  /**
-   * Creates an outcome with the delay of a snoozed or throttled attempt, or the timeout and
-   * reference of a pending one.
+   * @param delay the delay of a snoozed or throttled attempt, or the timeout of a pending one
+   * @param reference the provider's reference for a pending attempt
    */
   public AttemptOutcome(
       Claim claim,

@@ -9,11 +9,11 @@ public final class Outcomes {
   private Outcomes() {}
 
   public static AttemptOutcome succeeded(Claim claim, byte @Nullable [] result) {
-    return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result);
+    return new AttemptOutcome(claim, Exit.SUCCEEDED, null, result, null, null);
   }
 
   public static AttemptOutcome of(Claim claim, Exit exit, String code) {
-    return new AttemptOutcome(claim, exit, code, null);
+    return new AttemptOutcome(claim, exit, code, null, null, null);
   }
 
   public static AttemptOutcome pending(Claim claim) {
