@@ -120,15 +120,15 @@ class ApiMisuseTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, suspended/manual_resolution", "4, succeeded"})
-  void maxPayloadBytes_alsoLimitsResults(int limit, String state) {
+  @CsvSource({"3, succeeded:result_too_large", "4, succeeded"})
+  void maxPayloadBytes_alsoLimitsResults(int limit, String event) {
     Attempted attempted =
         application.attempt(
             WorkQueue.builder(application.store.database.runtime()).maxPayloadBytes(limit).build(),
             Application.contract(ProviderSafety.MANUAL_RESOLUTION),
             work -> work.handOff(tx -> true).thenSend(key -> "sent"));
 
-    assertThat(application.store.state(attempted.work())).isEqualTo(state);
+    assertThat(application.store.history(attempted.work())).endsWith(event);
   }
 
   @Test

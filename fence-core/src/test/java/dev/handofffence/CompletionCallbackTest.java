@@ -63,8 +63,7 @@ class CompletionCallbackTest {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      WorkExit<String> sent = work.handOff(tx -> true).thenSend(application::send);
-      return exit instanceof WorkExit.Succeeded ? sent : exit;
+      return work.handOff(tx -> true).thenSubmit(key -> exit);
     }
 
     @Override

@@ -201,7 +201,7 @@ enum Fault {
       return List.of(
           new Mutation(
               "worker/Invoker",
-              "applyExit(attempt, contract.definition(), exit, call.invocation);",
+              "applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));",
               "attempt.setOutcome(Exit.CLAIM_RELEASED, \"no_free_slot\", null);"));
     }
   };

@@ -166,6 +166,7 @@ public final class StoreQueue implements WorkQueue {
   @Override
   public <R> OutcomeStatus complete(
       WorkContract<?, R> contract, String key, String reference, Evidence<R> evidence) {
+    Identifiers.key(key);
     OutcomeRecorder recorder =
         OutcomeRecorder.of(
             context.store(),
