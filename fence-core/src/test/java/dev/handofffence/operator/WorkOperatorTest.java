@@ -369,7 +369,7 @@ class WorkOperatorTest {
   void wrongInput_isRefusedBeforeAnythingIsDone() {
     assertThatThrownBy(() -> AuditInfo.reason("")).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> AUDIT.commandId("x".repeat(151))).isInstanceOf(FenceException.class);
-    assertThatThrownBy(() -> byKey("no spaces")).isInstanceOf(FenceException.class);
+    assertThatThrownBy(() -> byKey("two\nlines")).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> operator.list(all(), 0)).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> operator.resolve(all(), Evidence.unknown(), AUDIT))
         .isInstanceOf(FenceException.class);

@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
@@ -13,7 +15,20 @@ final class StatusCommand extends StoreCommand {
   public Integer call() throws SQLException {
     WorkStore store = WorkStore.of(database.dataSource());
     List<WorkerView> workers = operator().workers();
-    Rows.of("store", "epoch", "roles", "workers", "scopes", "ready", "suspended", "failed")
+    List<WorkCount> counts = operator().counts();
+    Rows.of(
+            "store",
+            "epoch",
+            "roles",
+            "workers",
+            "scopes",
+            "scheduled",
+            "queued",
+            "running",
+            "retrying",
+            "pending",
+            "needsAttention",
+            "failed")
         .add(
             store.storeId(),
             store.epoch(),
@@ -23,16 +38,20 @@ final class StatusCommand extends StoreCommand {
                 .filter(worker -> !worker.isLost())
                 .count(),
             operator().scopes().size(),
-            count("READY"),
-            count("SUSPENDED"),
-            count("FAILED"))
+            count(counts, WorkStatus.SCHEDULED),
+            count(counts, WorkStatus.QUEUED),
+            count(counts, WorkStatus.RUNNING),
+            count(counts, WorkStatus.RETRYING),
+            count(counts, WorkStatus.PENDING),
+            count(counts, WorkStatus.NEEDS_ATTENTION),
+            count(counts, WorkStatus.FAILED))
         .printOne(out(), asJson);
     return Exit.OK;
   }
 
-  private long count(String state) {
-    return operator().counts().stream()
-        .filter(count -> count.state().name().equals(state))
+  private static long count(List<WorkCount> counts, WorkStatus status) {
+    return counts.stream()
+        .filter(count -> count.status() == status)
         .mapToLong(count -> count.count())
         .sum();
   }

@@ -328,8 +328,8 @@ class FenceTest {
       assertThat(shell.fence("init", "--single-role").exit()).isEqualTo(Exit.OK);
       assertThat(shell.fence("status").out())
           .contains("epoch")
-          .contains("roles      single\n")
-          .contains("suspended  0");
+          .containsPattern("roles +single\n")
+          .containsPattern("needsAttention +0");
       assertThat(SHELL.fence("status").out()).contains("restricted");
     }
   }

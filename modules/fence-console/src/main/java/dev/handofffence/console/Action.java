@@ -17,6 +17,7 @@ enum Action {
   RETRY("Retry now", "Retry all now"),
   APPLIED("The effect happened", "The effects happened"),
   NOT_APPLIED("The effect did not happen", "The effects did not happen"),
+  REJECTED("The provider rejected it", "The provider rejected them"),
   CANCEL("Cancel job", "Cancel all");
 
   private final String label;
@@ -55,6 +56,7 @@ enum Action {
       case RETRY -> operator.retry(filter, audit);
       case APPLIED -> operator.resolve(filter, Evidence.applied(result), audit);
       case NOT_APPLIED -> operator.resolve(filter, Evidence.notApplied(), audit);
+      case REJECTED -> operator.resolve(filter, Evidence.rejected("rejected"), audit);
       case CANCEL -> operator.cancel(filter, audit);
     };
   }
@@ -67,8 +69,9 @@ enum Action {
       case NOT_APPLIED ->
           "Choose this only if no earlier call can still reach the provider. "
               + (work.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
-                  ? "The job stays suspended until you retry or cancel it."
+                  ? "The job then waits until you retry or cancel it."
                   : "The job is retried if it has attempts left, and fails otherwise.");
+      case REJECTED -> "Marks the job as failed, for example after a decline. It is not retried.";
       case CANCEL ->
           work.ambiguous() || work.leaseExpiresAt().isPresent()
               ? "Requests cancellation. The job finishes once its outcome is known."
@@ -77,7 +80,9 @@ enum Action {
   }
 
   private static String repetition(WorkView work) {
-    if (!work.ambiguous()) {
+    if (work.rejected()) {
+      return "The provider has rejected this key and will probably do so again.";
+    } else if (!work.ambiguous()) {
       return "No earlier call has had an effect.";
     }
     return switch (work.providerSafety()) {

@@ -5,13 +5,22 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Previews an action on the jobs that match a search, and applies it to exactly those jobs. */
+/**
+ * Previews an action on the selected rows or on all matches of a search, and applies it to exactly
+ * those jobs.
+ */
 final class BulkActionPage {
+
+  /** Each checkbox has its own name, because a request keeps one value per name. */
+  private static final String ROW = "row.";
 
   private final PageContext context;
   private final Selection selection;
@@ -19,6 +28,26 @@ final class BulkActionPage {
   BulkActionPage(PageContext context) {
     this.context = context;
     this.selection = Selection.of(context.request());
+  }
+
+  static Html checkbox(WorkView work) {
+    return Html.of(
+        "<input type=\"checkbox\" form=\"actions\" name=\"{}\" value=\"{}\" aria-label=\"Select {}\"{}>",
+        ROW + work.workId(),
+        PreviewedJobs.encode(
+            List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
+        work.key(),
+        work.status() == WorkStatus.SUCCEEDED || work.isPurged()
+            ? Html.of(" disabled")
+            : Html.EMPTY);
+  }
+
+  private List<WorkRevision> selectedRows() {
+    return context.request().parameters().entrySet().stream()
+        .filter(field -> field.getKey().startsWith(ROW))
+        .flatMap(field -> PreviewedJobs.decode(field.getValue()).stream())
+        .distinct()
+        .toList();
   }
 
   Html form() {
@@ -35,16 +64,17 @@ final class BulkActionPage {
     return Html.of(
         """
         <form class="actions" id="actions" method="post" action="{}">
-        <fieldset><legend>Apply to all matching jobs, including those not shown</legend>
+        <fieldset><legend>Bulk action</legend>
         {}{}{}</fieldset>
         <label>Reason<input name="reason" required maxlength="2000"></label>
-        <button>Preview</button>
+        <div class="buttons"><button class="strong" name="rows" value="selected">Preview selected jobs</button>{}</div>
         </form>
         """,
         context.path("/work"),
         selection.hidden(),
         context.token(subject()),
-        actions);
+        actions,
+        selection.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
   private String subject() {
@@ -59,8 +89,7 @@ final class BulkActionPage {
     ConsoleRequest request = context.request();
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
     Optional<String> jobs = request.parameter("jobs");
-    if (selection.isEmpty()
-        || action.isEmpty()
+    if (action.isEmpty()
         || !context
             .tokens()
             .isValid(request, jobs.isPresent() ? subject(action.get(), jobs.get()) : subject())) {
@@ -72,9 +101,18 @@ final class BulkActionPage {
       WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
       return done(action.get().execute(operator, previewed, null, audit));
     }
-    return preview(
-        action.get(),
-        action.get().execute(operator.dryRun(), selection.filter(operator), null, audit));
+    WorkFilter filter =
+        selection.isEmpty() || request.parameter("rows").isPresent()
+            ? WorkFilter.exactly(selectedRows())
+            : selection.filter(operator);
+    if (filter.jobs().filter(List::isEmpty).isPresent()) {
+      return context.page(
+          400,
+          "/work",
+          "Preview",
+          Html.of("{}{}", Layout.notice("bad", "Select at least one job."), back()));
+    }
+    return preview(action.get(), action.get().execute(operator.dryRun(), filter, null, audit));
   }
 
   private Html confirmation(Action action, String jobs) {

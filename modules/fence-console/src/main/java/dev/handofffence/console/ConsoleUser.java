@@ -32,9 +32,9 @@ public record ConsoleUser(String name, Set<Permission> permissions) {
 
   /** A permission in addition to viewing pages. */
   public enum Permission {
-    /** Retry, resolve, cancel and release jobs; drain and resume workers. */
+    /** Change jobs, pauses, limits and workers; acknowledge conflicts and failovers. */
     OPERATE,
-    /** Read payloads, results and headers. */
+    /** Read payloads, results, headers, exception messages and stack traces. */
     READ_PAYLOADS
   }
 

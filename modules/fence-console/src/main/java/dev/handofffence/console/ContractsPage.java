@@ -1,23 +1,19 @@
 package dev.handofffence.console;
 
-import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Shows job counts by contract and state. */
 final class ContractsPage {
 
-  private static final List<WorkState> STATES =
-      List.of(
-          WorkState.READY,
-          WorkState.LEASED,
-          WorkState.SUSPENDED,
-          WorkState.FAILED,
-          WorkState.CANCELED);
+  private static final List<WorkStatus> STATES =
+      Stream.of(WorkStatus.values()).filter(status -> status != WorkStatus.SUCCEEDED).toList();
 
   private final PageContext context;
 
@@ -37,7 +33,7 @@ final class ContractsPage {
     }
     List<String> columns = new ArrayList<>(List.of("Contract"));
     STATES.forEach(state -> columns.add(Labels.capitalized(state)));
-    columns.add("Outcome codes");
+
     List<List<Object>> rows = new ArrayList<>();
     contracts.forEach((name, counts) -> rows.add(row(name, counts)));
     return context.page(
@@ -49,9 +45,12 @@ final class ContractsPage {
 
   private List<Object> row(String contract, List<WorkCount> counts) {
     List<Object> cells = new ArrayList<>(List.of(contract));
-    for (WorkState state : STATES) {
+    for (WorkStatus state : STATES) {
       long number =
-          counts.stream().filter(count -> count.state() == state).mapToLong(WorkCount::count).sum();
+          counts.stream()
+              .filter(count -> count.status() == state)
+              .mapToLong(WorkCount::count)
+              .sum();
       cells.add(
           number == 0
               ? Html.of("<span class=\"none\">0</span>")
@@ -61,15 +60,6 @@ final class ContractsPage {
                   Selection.of(contract, state, "").query(),
                   Labels.count(number)));
     }
-    cells.add(
-        Html.of(
-            "{}",
-            counts.stream()
-                .flatMap(count -> count.code().stream())
-                .distinct()
-                .limit(5)
-                .map(code -> Html.of("<code>{}</code> ", code))
-                .toList()));
     return cells;
   }
 }

@@ -119,8 +119,10 @@ public final class FenceConsole {
       return new WorkPage(context).show();
     }
     return switch (path) {
-      case "", "/" -> new NeedsAttentionPage(context).show();
+      case "", "/", "/attention" -> new NeedsAttentionPage(context).show();
       case "/work" -> new SearchPage(context).show();
+      case "/calls" -> new FailingCallsPage(context).show();
+      case "/providers" -> new ProvidersPage(context).show();
       case "/contracts" -> new ContractsPage(context).show();
       case "/workers" -> new WorkersPage(context).show();
       case "/store" -> new StorePage(context).show();
@@ -145,6 +147,10 @@ public final class FenceConsole {
       case "/work" -> new BulkActionPage(context).submit();
       case "/workers" -> new WorkersPage(context).submit();
       case "/store" -> new StorePage(context).release();
+      case "/failovers" -> new FailoverSection(context).submit();
+      case "/conflicts" -> new ConflictSection(context).submit();
+      case "/calls" -> new FailingCallsPage(context).submit();
+      case "/providers" -> new ProvidersPage(context).submit();
       default -> Messages.of(request, 404, "Page not found.");
     };
   }

@@ -36,6 +36,10 @@ record Html(String markup) {
     return new Html(markup.append(template, from, template.length()).toString());
   }
 
+  static Html button(String action, String label) {
+    return of("<button name=\"action\" value=\"{}\">{}</button>", action, label);
+  }
+
   static List<Html> hidden(Map<String, String> fields) {
     return fields.entrySet().stream()
         .map(

@@ -1,8 +1,12 @@
 package dev.handofffence.console;
 
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.WorkState;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,9 +26,37 @@ final class Labels {
 
   private Labels() {}
 
-  static Html state(WorkState state) {
-    String name = lower(state);
-    return pill(name, name);
+  static Html status(WorkStatus status) {
+    return pill(lower(status), lower(status).replace('_', ' '));
+  }
+
+  static Html explanation(Explanation why) {
+    return Html.of(
+        "{}{}", why.text(), why.until().map(time -> Html.of(" until {}", timestamp(time))));
+  }
+
+  static Html running(PermitView attempt) {
+    return Html.of(
+        "Running on {} since {}",
+        attempt.worker().orElse("a worker"),
+        timestamp(attempt.grantedAt()));
+  }
+
+  static Html code(Object text) {
+    return Html.of("<code>{}</code>", text);
+  }
+
+  static String source(ErrorSource source) {
+    return source == ErrorSource.CALLBACK ? "Completion callback" : capitalized(source);
+  }
+
+  static String conflict(WorkConflict.Kind kind) {
+    return switch (kind) {
+      case UNEXPECTED_EFFECT ->
+          "The provider accepted a request that was recorded as having no effect";
+      case DUPLICATE_EFFECT -> "The provider accepted a second operation for this job";
+      case REJECTED_EFFECT -> "The provider rejected an operation that was recorded as applied";
+    };
   }
 
   static Html pill(String kind, String text) {
@@ -36,7 +68,7 @@ final class Labels {
   }
 
   static String capitalized(Enum<?> value) {
-    return value.name().charAt(0) + lower(value).substring(1);
+    return value.name().charAt(0) + lower(value).substring(1).replace('_', ' ');
   }
 
   static String count(long number, String one, String many) {
@@ -74,62 +106,24 @@ final class Labels {
     return time.toMinutes() > 0 ? time.toMinutes() + " min" : time.toSeconds() + " s";
   }
 
-  /** Explains the state of a job. */
-  static String situation(WorkView work) {
-    return switch (work.state()) {
-      case READY ->
-          work.attempt() == 0
-              ? "Waiting for the first attempt."
-              : "The last attempt did not succeed. A retry is scheduled.";
-      case LEASED -> "A worker is running the job.";
-      case PENDING -> "The provider accepted the request and will report the outcome later.";
-      case SUSPENDED ->
-          work.suspendReason().map(Labels::explanation).orElse("Waiting for an operator.");
-      case SUCCEEDED -> "The effect happened.";
-      case FAILED -> "The job failed without an effect.";
-      case CANCELED -> "The job was canceled without an effect.";
-    };
-  }
-
   /** Describes a suspend reason, or shows any other code verbatim. */
   static Html reason(String code) {
     return Arrays.stream(SuspendReason.values())
         .filter(reason -> lower(reason).equals(code))
         .findAny()
-        .map(reason -> Html.of("{}", summary(reason)))
-        .orElseGet(() -> Html.of("<code>{}</code>", code));
+        .map(reason -> Html.of("{}", reason.description()))
+        .orElseGet(() -> code(code));
   }
 
-  private static String summary(SuspendReason reason) {
+  /** Tells the operator what to do with a suspended job. */
+  static String nextStep(SuspendReason reason, boolean isAmbiguous) {
     return switch (reason) {
-      case AMBIGUOUS_OUTCOME -> "Ambiguous outcome, no attempts left";
-      case RECONCILIATION_REQUIRED -> "Ambiguous outcome, awaiting reconciliation";
-      case MANUAL_RESOLUTION -> "Ambiguous outcome, manual resolution required";
-      case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
-      case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
-      case SCOPE_DISABLED -> "The scope was disabled";
-      case EPOCH_CHANGED -> "Enqueued in an earlier epoch";
-    };
-  }
-
-  static String explanation(SuspendReason reason) {
-    return switch (reason) {
-      case AMBIGUOUS_OUTCOME ->
-          "The outcome is ambiguous and no further attempt is allowed. Check the provider, then"
-              + " record the outcome.";
-      case RECONCILIATION_REQUIRED ->
-          "The outcome is ambiguous. If no reconciler resolves it, check the provider, then"
-              + " record the outcome.";
-      case MANUAL_RESOLUTION ->
-          "The outcome is ambiguous and must be resolved manually. Check the provider, then"
-              + " record the outcome.";
-      case AWAITING_OUTCOME ->
-          "The pending outcome did not arrive in time. Check the provider, then record the outcome.";
-      case CONTRACT_UNAVAILABLE ->
-          "Decoding the payload failed ten times. Deploy a compatible version, then retry.";
+      case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION, AWAITING_OUTCOME ->
+          isAmbiguous ? "Look up the provider key at the provider, then record the outcome." : "";
+      case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
       case SCOPE_DISABLED ->
-          "The scope was disabled. Resolve the job if it is ambiguous; otherwise cancel it.";
-      case EPOCH_CHANGED -> "The job belongs to an earlier epoch. Release it on the Store page.";
+          isAmbiguous ? "Record the outcome, then cancel the job." : "Cancel the job.";
+      case EPOCH_CHANGED -> "Release it on the Store page.";
     };
   }
 
@@ -149,7 +143,7 @@ final class Labels {
       case "handed_off" -> "Handoff committed";
       case "succeeded", "applied" -> "The effect happened";
       case "no_effect" -> "Attempt finished without an effect";
-      case "unresolved" -> "Attempt finished with an ambiguous outcome";
+      case "unresolved" -> "Attempt finished with an unknown outcome";
       case "suspended" -> "Suspended";
       case "failed" -> "Failed";
       case "canceled" -> "Canceled";
@@ -160,7 +154,15 @@ final class Labels {
       case "resolve" -> "Resolved by an operator";
       case "reconcile" -> "Resolved by a reconciler";
       case "disable_scope" -> "The scope was disabled";
-      case "late_outcome" -> "Late outcome, recorded but not applied";
+      case "late_outcome" -> "Late outcome from a worker";
+      case "outcome" -> "Outcome reported";
+      case "conflict" -> "Conflicting outcome";
+      case "acknowledge" -> "Conflict acknowledged";
+      case "callback_failed" -> "Completion callback failed";
+      case "reconciler_failed" -> "Reconciler failed";
+      case "retry_call" -> "Failing call retried";
+      case "failover" -> "Affected by a database failover";
+      case "no_data_loss" -> "The failover lost no data";
       default -> event;
     };
   }

@@ -10,9 +10,10 @@ final class Layout {
 
   private static final List<Tab> TABS =
       List.of(
-          new Tab("/", "Needs attention"),
+          new Tab("/attention", "Needs attention"),
           new Tab("/work", "Jobs"),
           new Tab("/contracts", "Contracts"),
+          new Tab("/providers", "Providers"),
           new Tab("/workers", "Workers"),
           new Tab("/store", "Store"));
 
@@ -70,7 +71,7 @@ final class Layout {
     return Html.of(
         """
         <form class="find" method="get" action="{}/work" role="search">
-        <input type="search" name="q" aria-label="Key or ID" placeholder="order-4711" required>
+        <input type="search" name="q" aria-label="Key or ID" placeholder="Key or ID" required>
         <button>Find</button></form>
         """,
         base);
@@ -83,6 +84,15 @@ final class Layout {
         entry.path(),
         entry.path().equals(tab) ? Html.of(" aria-current=\"page\"") : Html.EMPTY,
         entry.name());
+  }
+
+  static Html section(Object title, Object content) {
+    return Html.of("<section><h2>{}</h2>{}</section>\n", title, content);
+  }
+
+  /** Renders an entry of a description list. */
+  static Html fact(String name, Object value) {
+    return Html.of("<dt>{}</dt><dd>{}</dd>\n", name, value);
   }
 
   static Html notice(String kind, Object text) {

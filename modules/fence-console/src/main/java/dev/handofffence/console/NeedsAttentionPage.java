@@ -1,19 +1,23 @@
 package dev.handofffence.console;
 
-import dev.handofffence.WorkState;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkerView;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 
-/** The home page: suspended, failed, retrying and overdue jobs, and lost or draining workers. */
+/** Everything that is stuck, most urgent first. Ordinary failures, such as declines, come last. */
 final class NeedsAttentionPage {
 
-  private static final Duration OVERDUE_AFTER = Duration.ofMinutes(5);
+  private static final Duration LATE_AFTER = Duration.ofMinutes(5);
+  private static final int MAX_CONFLICTS = 25;
 
-  private static final List<String> COLUMNS = List.of("Contract", "Reason", "Jobs", "Oldest");
+  private final List<Html> parts = new ArrayList<>();
 
   private final PageContext context;
 
@@ -23,97 +27,172 @@ final class NeedsAttentionPage {
 
   ConsoleResponse show() {
     List<WorkCount> counts = context.operator().counts();
-    List<Html> parts = new ArrayList<>();
-    add(
-        parts,
-        "Suspended",
-        "These jobs are waiting for an operator or a reconciler.",
-        counts,
-        count -> count.state() == WorkState.SUSPENDED);
-    add(
-        parts,
+    failovers();
+    conflicts();
+    jobs(
+        "Retrying",
+        "Attempts keep failing. Many jobs with one code usually indicate an outage.",
+        counts.stream().filter(count -> count.status() == WorkStatus.RETRYING));
+    stopped();
+    calls();
+    jobs(
+        "Waiting for a decision",
+        "These jobs cannot continue without an operator or a reconciler.",
+        counts.stream().filter(count -> count.status() == WorkStatus.NEEDS_ATTENTION));
+    jobs(
+        "Long-running",
+        "The oldest attempt started over five minutes ago.",
+        late(counts, WorkStatus.RUNNING));
+    jobs(
+        "Overdue",
+        "The oldest job has been due for over five minutes. Check pauses, limits and workers.",
+        late(counts, WorkStatus.QUEUED));
+    workers();
+    if (parts.isEmpty()) {
+      parts.add(Layout.notice("good", "Nothing is stuck."));
+    }
+    jobs(
         "Failed",
         Html.of(
-            "These jobs had no effect. Fix the cause, then retry the"
-                + " <a href=\"{}?state=failed&amp;since=hour\">failures of the last hour</a>.",
-            context.path("/work")),
-        counts,
-        count -> count.state() == WorkState.FAILED);
-    add(
-        parts,
-        "Retrying",
-        "Grouped by the code of the last attempt.",
-        counts,
-        count -> count.state() == WorkState.READY && count.code().isPresent());
-    add(
-        parts,
-        "Overdue",
-        "Due for over five minutes. Workers are saturated, or none handles the contract.",
-        counts,
-        count -> isLate(count) && count.code().isEmpty());
-    workers(parts);
-    if (parts.isEmpty()) {
-      parts.add(Layout.notice("good", "Nothing needs attention."));
-    }
-    return context.page("/", "Needs attention", Html.of("{}", parts));
+            "After an outage, retry the {}. A bulk retry skips the provider's rejections.",
+            context.link("/work?state=failed&since=hour", "failures of the last hour")),
+        counts.stream().filter(count -> count.status() == WorkStatus.FAILED));
+    return context.page(
+        "/attention", "Needs attention", Html.of("<div class=\"attention\">{}</div>", parts));
   }
 
-  private static boolean isLate(WorkCount count) {
-    return count.state() == WorkState.READY && count.age().compareTo(OVERDUE_AFTER) > 0;
+  private static Stream<WorkCount> late(List<WorkCount> counts, WorkStatus status) {
+    return counts.stream()
+        .filter(count -> count.status() == status && count.age().compareTo(LATE_AFTER) > 0);
   }
 
-  private void add(
-      List<Html> parts,
-      String title,
-      Object explanation,
-      List<WorkCount> counts,
-      Predicate<WorkCount> filter) {
-    List<WorkCount> matching = counts.stream().filter(filter).toList();
-    if (!matching.isEmpty()) {
-      parts.add(
-          Html.of(
-              "<section><h2>{} {}</h2><p>{}</p>{}</section>\n",
-              title,
-              Labels.pill(
-                  Labels.lower(matching.get(0).state()),
-                  Labels.count(matching.stream().mapToLong(WorkCount::count).sum())),
-              explanation,
-              Layout.table(title, COLUMNS, matching.stream().map(this::row).toList())));
-    }
+  private void jobs(String title, Object advice, Stream<WorkCount> matching) {
+    List<WorkCount> counts = matching.toList();
+    boolean isRetrying = counts.stream().allMatch(count -> count.status() == WorkStatus.RETRYING);
+    add(
+        title,
+        counts.stream().mapToLong(WorkCount::count).sum(),
+        advice,
+        Layout.table(
+            title,
+            List.of("Contract", "Reason", "Jobs", isRetrying ? "Failing for" : "Oldest"),
+            counts.stream().map(this::row).toList()));
   }
 
   private List<Object> row(WorkCount count) {
-    String code = count.code().orElse("");
     return List.of(
         count.contract(),
-        code.isEmpty() ? "no attempt yet" : Labels.reason(code),
-        Html.of(
-            "<a href=\"{}?{}\">{}</a>",
-            context.path("/work"),
-            Selection.of(count.contract(), count.state(), code).query(),
+        count.code().map(Labels::reason).orElse(Labels.status(count.status())),
+        context.link(
+            "/work?"
+                + Selection.of(count.contract(), count.status(), count.code().orElse("")).query(),
             Labels.count(count.count(), "job", "jobs")),
-        Labels.duration(count.age()));
+        Labels.duration(count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age()));
   }
 
-  private void workers(List<Html> parts) {
+  private void failovers() {
+    List<FailoverView> open =
+        context.operator().failovers().stream()
+            .filter(each -> each.acknowledgedAt().isEmpty())
+            .toList();
+    add(
+        "Database failovers",
+        open.size(),
+        Html.of("Commits may have been lost. {}.", context.link("/store", "Review the failover")),
+        FailoverSection.table(open));
+  }
+
+  private void conflicts() {
+    List<WorkConflict> open = context.operator().conflicts();
+    List<List<Object>> rows =
+        open.stream()
+            .limit(MAX_CONFLICTS)
+            .map(
+                conflict ->
+                    List.<Object>of(
+                        context.link(conflict.work()),
+                        Labels.conflict(conflict.kind()),
+                        Labels.timestamp(conflict.recordedAt())))
+            .toList();
+    add(
+        "Conflicts",
+        open.size(),
+        "A reported outcome contradicts the job's record."
+            + (open.size() > rows.size() ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
+        Layout.table("Conflicts", List.of("Key", "Reason", "Reported"), rows));
+  }
+
+  private void stopped() {
+    List<List<Object>> rows = new ArrayList<>();
+    for (PauseView pause : context.operator().pauses()) {
+      rows.add(
+          List.of(
+              ProvidersPage.name(pause.target()),
+              Html.of(
+                  "Paused by {} at {}: {}",
+                  pause.actor(),
+                  Labels.timestamp(pause.pausedAt()),
+                  pause.reason())));
+    }
+    context.operator().providers().stream()
+        .filter(ProvidersPage::isHeld)
+        .forEach(
+            provider ->
+                rows.add(
+                    List.of(ProvidersPage.name(provider.target()), ProvidersPage.state(provider))));
+    add(
+        "On hold",
+        rows.size(),
+        Html.of(
+            "Workers do not claim these jobs. {}.", context.link("/providers", "Manage providers")),
+        Layout.table("On hold", List.of("Jobs", "Reason"), rows));
+  }
+
+  private void calls() {
+    List<FailingCall.Count> counts = context.operator().failingCallCounts();
+    List<List<Object>> rows =
+        counts.stream()
+            .map(
+                count ->
+                    List.<Object>of(
+                        count.contract(),
+                        Labels.source(count.source()),
+                        context.link(
+                            "/calls?contract=" + count.contract(),
+                            Labels.count(count.count(), "call", "calls"))))
+            .toList();
+    add(
+        "Failing callbacks and reconcilers",
+        counts.stream().mapToLong(FailingCall.Count::count).sum(),
+        "Your application has not processed the outcomes of these jobs.",
+        Layout.table("Failing calls", List.of("Contract", "Call", "Failing"), rows));
+  }
+
+  private void workers() {
     List<List<Object>> rows =
         context.operator().workers().stream()
             .filter(worker -> worker.stoppedAt().isEmpty())
             .filter(worker -> worker.isLost() || worker.drainRequestedAt().isPresent())
-            .map(NeedsAttentionPage::worker)
+            .map(
+                worker ->
+                    List.<Object>of(
+                        context.link("/workers", worker.displayName()),
+                        WorkersPage.pill(worker),
+                        Labels.duration(worker.sinceHeartbeat())))
             .toList();
-    if (!rows.isEmpty()) {
-      parts.add(
-          Html.of(
-              "<section><h2>Workers</h2><p>The jobs of a lost worker are recovered when their"
-                  + " leases expire.</p>{}<p><a href=\"{}\">All workers</a></p></section>\n",
-              Layout.table("Workers", List.of("Worker", "State", "Heartbeat age"), rows),
-              context.path("/workers")));
-    }
+    add(
+        "Workers",
+        rows.size(),
+        "The jobs of a lost worker are recovered when their leases expire.",
+        Layout.table("Workers", List.of("Worker", "State", "Heartbeat age"), rows));
   }
 
-  private static List<Object> worker(WorkerView worker) {
-    return List.of(
-        worker.displayName(), WorkersPage.pill(worker), Labels.duration(worker.sinceHeartbeat()));
+  private void add(String title, long count, Object advice, Html table) {
+    if (count > 0) {
+      parts.add(
+          Layout.section(
+              Html.of("{} {}", title, Labels.pill("count", Labels.count(count))),
+              Html.of("<p>{}</p>{}", advice, table)));
+    }
   }
 }

@@ -3,7 +3,9 @@ package dev.handofffence.console;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
+import java.util.function.Supplier;
 
 /** A request, with database access through the role that matches the user's permissions. */
 record PageContext(
@@ -22,6 +24,41 @@ record PageContext(
   Html token(String subject) {
     return Html.of(
         "{}{}", tokens.fields(request.user(), subject), Html.hidden(request.formFields()));
+  }
+
+  Html link(String below, Object text) {
+    return Html.of("<a href=\"{}\">{}</a>", path(below), text);
+  }
+
+  Html link(WorkView work) {
+    return link(WorkPage.PATH + work.workId(), Labels.shortened(work.key()));
+  }
+
+  /** Renders a signed form that asks for a reason, or nothing for a read-only user. */
+  Html form(String below, String subject, Object fields, Object buttons) {
+    return canOperate()
+        ? Html.of(
+            """
+    <form class="inline" method="post" action="{}">{}{}
+    <label class="grow">Reason<input name="reason" required maxlength="2000"></label>{}</form>
+    """,
+            path(below),
+            token(subject),
+            fields,
+            buttons)
+        : Html.EMPTY;
+  }
+
+  /** Handles a form if it was signed for the subject. */
+  ConsoleResponse ifSigned(String subject, Supplier<ConsoleResponse> handler) {
+    return tokens.isValid(request, subject)
+        ? handler.get()
+        : Messages.of(request, 403, Messages.STALE_FORM);
+  }
+
+  /** Returns a request parameter, or an empty string. */
+  String field(String name) {
+    return request.parameter(name).orElse("");
   }
 
   AuditInfo audit() {

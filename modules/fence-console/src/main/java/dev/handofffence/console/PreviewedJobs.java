@@ -1,10 +1,13 @@
 package dev.handofffence.console;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.operator.WorkRevision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * Carries the previewed jobs in a form field, so that any console instance can accept the
@@ -15,6 +18,9 @@ final class PreviewedJobs {
 
   /** Keeps the form below common limits for request bodies. */
   static final int MAX_LENGTH = 500_000;
+
+  private static final Pattern JOB =
+      Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}[*]\\d{1,18}[*].*");
 
   private PreviewedJobs() {}
 
@@ -33,11 +39,14 @@ final class PreviewedJobs {
     return field.toString();
   }
 
-  /** Decodes a field whose signature has been verified. */
+  /** Decodes a field. Throws DUR100 if it is malformed. */
   static List<WorkRevision> decode(String field) {
     List<WorkRevision> jobs = new ArrayList<>();
     String scope = "";
     for (String job : field.split(" ", -1)) {
+      if (!JOB.matcher(job).matches()) {
+        throw new FenceException(Problem.INVALID_REQUEST, "the selection is malformed");
+      }
       String[] parts = job.split("[*]", 3);
       scope = parts[2].isEmpty() ? scope : parts[2];
       jobs.add(new WorkRevision(scope, UUID.fromString(parts[0]), Long.parseLong(parts[1])));

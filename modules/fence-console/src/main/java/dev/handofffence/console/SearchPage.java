@@ -3,9 +3,16 @@ package dev.handofffence.console;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The job search. */
@@ -18,11 +25,14 @@ final class SearchPage {
   private static final String MORE = "more";
 
   private static final List<String> COLUMNS =
-      List.of("Key", "Scope", "Contract", "State", "Reason", "Attempt", "Changed");
+      List.of("Key", "Contract", "State", "Details", "Attempt", "Changed");
 
   private final PageContext context;
   private final Selection selection;
   private final int limit;
+
+  /** Flow control is the same for all jobs of a contract and scope. */
+  private final Map<List<String>, Optional<FlowWait>> waits = new HashMap<>();
 
   SearchPage(PageContext context) {
     this.context = context;
@@ -31,9 +41,11 @@ final class SearchPage {
   }
 
   ConsoleResponse show() {
+    WorkFilter filter;
     List<WorkView> found;
     try {
-      found = context.operator().list(selection.filter(context.operator()), limit);
+      filter = selection.filter(context.operator());
+      found = context.operator().list(filter, limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
         throw e;
@@ -44,20 +56,30 @@ final class SearchPage {
           "Jobs",
           Html.of("{}{}", form(), Layout.notice("bad", String.valueOf(e.getMessage()))));
     }
-    if (found.size() == 1 && !selection.get(Selection.KEY).isEmpty()) {
+    if (found.size() == 1 && filter.namesJobs()) {
       return ConsoleResponse.redirect(context.path(WorkPage.PATH + found.get(0).workId()));
     }
-    return context.page("/work", "Jobs", Html.of("{}{}", form(), results(found)));
+    return context.page(
+        "/work",
+        "Jobs",
+        Html.of(
+            "{}{}{}{}",
+            form(),
+            states(),
+            filter
+                .keyPrefix()
+                .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
+            results(found)));
   }
 
   private Html form() {
     return Html.of(
         """
         <form class="search" method="get" action="{}" role="search">
-        <label class="wide">Key or ID<input type="search" name="q" value="{}" placeholder="order-4711"></label>
+        <label class="wide">Key or ID<input type="search" name="q" value="{}" placeholder="Key, key prefix, job ID or provider key"></label>
         <label>Scope<input name="scope" value="{}"></label>
         <label>Contract<input name="contract" value="{}"></label>
-        <label>State<select name="state">{}</select></label>
+        <input type="hidden" name="state" value="{}">
         <label>Code or reason<input name="code" value="{}"></label>
         <label>Changed<select name="since">{}</select></label>
         <button>Find</button>
@@ -67,21 +89,41 @@ final class SearchPage {
         selection.get(Selection.KEY),
         selection.get(Selection.SCOPE),
         selection.get(Selection.CONTRACT),
-        options(Selection.STATE, "any", Arrays.stream(WorkState.values()).map(Labels::lower)),
+        selection.get(Selection.STATE),
         selection.get(Selection.CODE),
-        options(Selection.SINCE, "at any time", Selection.TIMES.keySet().stream()));
+        periods());
   }
 
-  private List<Html> options(String name, String any, Stream<String> values) {
-    String chosen = selection.get(name);
-    return Stream.concat(Stream.of(""), values)
+  private Html states() {
+    return Html.of(
+        "<nav class=\"states\" aria-label=\"States\">{}{}</nav>",
+        state("", "All"),
+        Arrays.stream(WorkStatus.values())
+            .map(status -> state(Labels.lower(status), Labels.capitalized(status)))
+            .toList());
+  }
+
+  private Html state(String value, String label) {
+    return Html.of(
+        "<a href=\"{}?{}\"{}>{}</a>",
+        context.path("/work"),
+        selection.with(Selection.STATE, value).query(),
+        value.equalsIgnoreCase(selection.get(Selection.STATE))
+            ? Html.of(" aria-current=\"true\"")
+            : Html.EMPTY,
+        label);
+  }
+
+  private List<Html> periods() {
+    String chosen = selection.get(Selection.SINCE);
+    return Stream.concat(Stream.of(""), Selection.TIMES.keySet().stream())
         .map(
             value ->
                 Html.of(
                     "<option value=\"{}\"{}>{}</option>",
                     value,
                     value.equals(chosen) ? Html.of(" selected") : Html.EMPTY,
-                    value.isEmpty() ? any : name.equals(Selection.SINCE) ? "last " + value : value))
+                    value.isEmpty() ? "at any time" : "last " + value))
         .toList();
   }
 
@@ -89,11 +131,11 @@ final class SearchPage {
     if (found.isEmpty()) {
       return Layout.notice("plain", "No jobs match.");
     }
-    boolean canOperate = context.canOperate() && !selection.isEmpty();
+    boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}",
         number(found.size()),
-        canOperate ? Html.of(". <a href=\"#actions\">Apply an action to all matches</a>") : ".",
+        canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
         Layout.table("Jobs", COLUMNS, found.stream().map(this::row).toList()),
         canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
@@ -109,20 +151,39 @@ final class SearchPage {
         "The newest {} matches (<a href=\"{}\">show up to {}</a>)", DEFAULT_LIMIT, all, MAX_LIMIT);
   }
 
+  private Html details(WorkView work) {
+    if (work.status() == WorkStatus.SUCCEEDED) {
+      return Html.EMPTY;
+    }
+    if (work.status() == WorkStatus.RUNNING) {
+      return context
+          .operator()
+          .details(work)
+          .runningAttempt()
+          .map(Labels::running)
+          .orElse(Html.EMPTY);
+    }
+    Optional<FlowWait> wait =
+        work.state() == WorkState.READY
+            ? waits.computeIfAbsent(
+                List.of(work.contractName(), work.scope()), key -> context.operator().waiting(work))
+            : Optional.empty();
+    return Html.of(
+        "{}<span class=\"why\">{}</span>",
+        work.code().map(Labels::code),
+        Labels.explanation(Explanation.of(work, wait)));
+  }
+
   private List<Object> row(WorkView work) {
     return List.of(
         Html.of(
-            "<a href=\"{}\">{}</a>",
-            context.path(WorkPage.PATH + work.workId()),
-            Labels.shortened(work.key())),
-        work.scope(),
+            "<div class=\"job\">{}<div>{}<span class=\"why\">{}</span></div></div>",
+            context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
+            context.link(work),
+            work.scope()),
         work.contractName(),
-        Labels.state(work.state()),
-        work.suspendReason()
-            .map(Labels::lower)
-            .or(work::code)
-            .map(Labels::reason)
-            .orElse(Html.EMPTY),
+        Labels.status(work.status()),
+        details(work),
         Labels.attempts(work),
         Labels.timestamp(work.changedAt()));
   }

@@ -2,9 +2,9 @@ package dev.handofffence.console;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -56,7 +56,7 @@ record Selection(Map<String, String> fields) {
     return new Selection(fields);
   }
 
-  static Selection of(String contract, WorkState state, String code) {
+  static Selection of(String contract, WorkStatus state, String code) {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put(CONTRACT, contract);
     fields.put(STATE, Labels.lower(state));
@@ -68,6 +68,14 @@ record Selection(Map<String, String> fields) {
 
   String get(String name) {
     return fields.getOrDefault(name, "");
+  }
+
+  /** Returns a copy with another value of one field; an empty value removes it. */
+  Selection with(String name, String value) {
+    Map<String, String> changed = new LinkedHashMap<>(fields);
+    changed.put(name, value);
+    changed.remove(name, "");
+    return new Selection(changed);
   }
 
   boolean isEmpty() {
@@ -101,6 +109,7 @@ record Selection(Map<String, String> fields) {
 
   /**
    * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
+   * Text that ends with an asterisk or is no job's key is a key prefix.
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
@@ -109,7 +118,7 @@ record Selection(Map<String, String> fields) {
       filter =
           switch (field.getKey()) {
             case SCOPE -> filter.withScope(value);
-            case STATE -> filter.withState(state(value));
+            case STATE -> filter.withStatus(state(value));
             case CONTRACT -> filter.withContract(value);
             case CODE -> filter.withCode(value);
             case SINCE -> filter.changedSince(Instant.now().minus(period(value)));
@@ -119,14 +128,14 @@ record Selection(Map<String, String> fields) {
     return filter;
   }
 
-  private static WorkState state(String value) {
-    for (WorkState state : WorkState.values()) {
+  private static WorkStatus state(String value) {
+    for (WorkStatus state : WorkStatus.values()) {
       if (state.name().equals(value.toUpperCase(Locale.ROOT))) {
         return state;
       }
     }
     throw new FenceException(
-        Problem.INVALID_REQUEST, "state must be one of " + List.of(WorkState.values()));
+        Problem.INVALID_REQUEST, "state must be one of " + List.of(WorkStatus.values()));
   }
 
   private static Duration period(String value) {
@@ -146,6 +155,9 @@ record Selection(Map<String, String> fields) {
     } catch (IllegalArgumentException e) {
       // Not a UUID, so it is a key.
     }
-    return filter.withKey(value);
+    if (!operator.list(WorkFilter.byKey(value), 1).isEmpty()) {
+      return filter.withKey(value);
+    }
+    return filter.withKeyPrefix(value.replaceFirst("(?<=.)[*]$", ""));
   }
 }

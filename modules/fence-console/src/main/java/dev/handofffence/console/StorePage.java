@@ -25,8 +25,8 @@ final class StorePage {
     return show(Html.EMPTY);
   }
 
-  private ConsoleResponse show(Html notice) {
-    List<Finding> findings = context.store().diagnose(OLD_TRANSACTION);
+  ConsoleResponse show(Html notice) {
+
     long waiting =
         context.operator().counts().stream()
             .filter(count -> count.code().equals(Optional.of("epoch_changed")))
@@ -37,22 +37,36 @@ final class StorePage {
         "Store",
         Html.of(
             """
-            {}{}<section><h2>Diagnostics</h2>{}</section>
+            {}{}{}<section><h2>Diagnostics</h2>{}</section>
             <section id="restored"><h2>After a restore from a backup</h2>
-            <p>Rotate the epoch to lock out old processes. Run this as the schema owner:</p>
+            <p>If the restore is not listed as a failover on this page, rotate the epoch to lock out old processes. Run this as the schema owner:</p>
             <pre>fence epoch rotate --reason "restored the backup"</pre>
             <p>Unfinished jobs are then suspended until you release them on this page.</p></section>
             <section><h2>Identity</h2><dl><dt>Store</dt><dd>{}</dd><dt>Active epoch</dt><dd>{}</dd></dl></section>
             """,
             notice,
+            new FailoverSection(context).render(),
             waiting > 0 ? release(waiting) : Html.EMPTY,
-            findings.isEmpty()
-                ? Html.of("<p>No problems found with the privileges of this role.</p>")
-                : Html.of(
-                    "<ul class=\"findings\">{}</ul>",
-                    findings.stream().map(StorePage::finding).toList()),
+            diagnostics(),
             context.store().storeId(),
             context.store().epoch().map(UUID::toString).orElse("none")));
+  }
+
+  /** Runs on request only, because the integrity check reads every job. */
+  private Html diagnostics() {
+    if (context.field("diagnose").isEmpty()) {
+      return Html.of(
+          """
+    <p>Checks privileges, server settings and integrity, like <code>fence doctor</code>. It reads every job, so a large store takes time.</p>
+    <form method="get" action="{}"><button name="diagnose" value="1">Run diagnostics</button></form>
+    """,
+          context.path("/store"));
+    }
+    List<Finding> findings = context.store().diagnose(OLD_TRANSACTION);
+    return findings.isEmpty()
+        ? Html.of("<p>No problems found with the privileges of this role.</p>")
+        : Html.of(
+            "<ul class=\"findings\">{}</ul>", findings.stream().map(StorePage::finding).toList());
   }
 
   private static Html finding(Finding finding) {

@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -9,6 +10,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,9 +29,9 @@ final class WorkPage {
 
   private static final int MAX_HEX_BYTES = 512;
 
-  /** Actions refused for these reasons are hidden instead of disabled. */
+  /** Actions refused for these reasons need no explanation. */
   private static final Set<Problem> NOT_APPLICABLE =
-      Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL);
+      Set.of(Problem.TRANSITION_REJECTED, Problem.WORK_TERMINAL, Problem.NOT_AMBIGUOUS);
 
   private final PageContext context;
 
@@ -61,23 +63,25 @@ final class WorkPage {
     if (found.isEmpty()) {
       return Messages.of(context.request(), 404, "Job not found. It may have been purged.");
     }
-    WorkView work = found.get().work();
+    WorkDetails details = found.get();
+    WorkView work = details.work();
+    WorkOperator operator = context.operator();
+    boolean readsPayloads = context.request().user().has(Permission.READ_PAYLOADS);
+    Optional<WorkContent> stored = readsPayloads ? operator.content(work) : Optional.empty();
     Html content =
         Html.of(
             """
-            {}<p class="situation">{} {}</p>
-            <div class="columns">
-            <section><h2>History</h2>{}</section>
-            {}<section><h2>Details</h2>{}</section>
-            {}</div>
-            """,
+    {}{}{}{}<div class="columns"><div>{}{}</div><div>{}{}{}</div></div>
+    """,
             notice,
-            Labels.state(work.state()),
-            Labels.situation(work),
-            timeline(found.get()),
+            new EffectSection(details, operator.waiting(work), stored).render(),
+            new ConflictSection(context).render(details),
+            new FailingCallsPage(context).section(work),
+            new AttemptsSection(details, operator.errors(work), readsPayloads).render(),
+            Layout.section("History", timeline(details)),
             choices(work),
-            facts(work),
-            content(work));
+            Layout.section("Details", facts(work)),
+            stored.map(WorkPage::content));
     return context.page(status, "/work", work.key(), content);
   }
 
@@ -106,23 +110,31 @@ final class WorkPage {
   }
 
   private Html choices(WorkView work) {
-    List<Html> choices = new ArrayList<>();
-    boolean isAnyPossible = false;
-    for (Action action : Action.values()) {
-      Optional<Problem> refusal = refusal(action, work);
-      isAnyPossible |= refusal.isEmpty();
-      if (!refusal.map(NOT_APPLICABLE::contains).orElse(false)) {
-        choices.add(choice(action, work, refusal));
-      }
-    }
-    if (!isAnyPossible) {
+    if (work.isPurged() || work.status() == WorkStatus.SUCCEEDED) {
       return Html.EMPTY;
     }
-    return Html.of(
-        "<section><h2>Actions</h2>{}</section>\n",
-        context.canOperate()
-            ? form(work, choices)
-            : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
+    List<Html> choices = new ArrayList<>();
+    List<Html> parts = new ArrayList<>();
+    for (Action action : Action.values()) {
+      Optional<Problem> refusal = refusal(action, work);
+      if (refusal.isEmpty()) {
+        choices.add(choice(action, work));
+      } else if (!NOT_APPLICABLE.contains(refusal.get())) {
+        parts.add(
+            Html.of(
+                "<p class=\"unavailable\"><strong>{}</strong> is unavailable. {}</p>",
+                action.label(),
+                reason(refusal.get())));
+      }
+    }
+    if (!choices.isEmpty()) {
+      parts.add(
+          0,
+          context.canOperate()
+              ? form(work, choices)
+              : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
+    }
+    return parts.isEmpty() ? Html.EMPTY : Layout.section("Actions", parts);
   }
 
   private Html form(WorkView work, List<Html> choices) {
@@ -175,30 +187,26 @@ final class WorkPage {
     return outcome.refused().keySet().stream().findAny();
   }
 
-  private Html choice(Action action, WorkView work, Optional<Problem> refusal) {
+  private Html choice(Action action, WorkView work) {
     if (!context.canOperate()) {
-      return refusal.isPresent()
-          ? Html.EMPTY
-          : Html.of(
-              "<li><strong>{}</strong><span>{}</span></li>\n",
-              action.label(),
-              action.consequence(work));
+      return Html.of(
+          "<li><strong>{}</strong><span>{}</span></li>\n",
+          action.label(),
+          action.consequence(work));
     }
     return Html.of(
         "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\" required{}>"
             + " <strong>{}</strong><span>{}</span></label>\n",
         action.value(),
-        refusal.isPresent()
-            ? Html.of(" disabled")
-            : isChosen(action, work) ? Html.of(" checked") : Html.EMPTY,
+        isChosen(action, work) ? Html.of(" checked") : Html.EMPTY,
         action.label(),
-        refusal.map(WorkPage::reason).orElseGet(() -> action.consequence(work)));
+        action.consequence(work));
   }
 
   private static String reason(Problem problem) {
     return switch (problem) {
-      case EVIDENCE_REQUIRED -> "Unavailable until the ambiguous outcome is resolved.";
-      default -> "Unavailable: " + problem.message();
+      case EVIDENCE_REQUIRED -> "It could repeat the effect, so record the outcome first.";
+      default -> problem.message();
     };
   }
 
@@ -245,14 +253,17 @@ final class WorkPage {
 
   private static Html facts(WorkView work) {
     List<Html> facts = new ArrayList<>();
-    add(facts, "Key", work.key());
+
     add(facts, "Scope", work.scope());
     add(facts, "Contract", work.contractName() + ", version " + work.contractVersion());
     add(facts, "ID", work.workId());
-    add(facts, "Provider key", work.providerKey());
+
     add(facts, "Attempts", Labels.attempts(work));
     add(facts, "Provider safety", Labels.safety(work.providerSafety()));
-    work.dueAt().ifPresent(due -> add(facts, "Next attempt", Labels.timestamp(due)));
+    work.dueAt()
+        .filter(due -> work.state() == WorkState.READY)
+        .ifPresent(due -> add(facts, "Due", Labels.timestamp(due)));
+    work.repeatUntil().ifPresent(end -> add(facts, "Safe to repeat until", Labels.timestamp(end)));
     work.deadline().ifPresent(deadline -> add(facts, "Deadline", Labels.timestamp(deadline)));
     work.cancelRequestedAt()
         .ifPresent(
@@ -262,18 +273,10 @@ final class WorkPage {
   }
 
   private static void add(List<Html> facts, String name, Object value) {
-    facts.add(Html.of("<dt>{}</dt><dd>{}</dd>\n", name, value));
+    facts.add(Layout.fact(name, value));
   }
 
-  private Html content(WorkView work) {
-    if (!context.request().user().has(Permission.READ_PAYLOADS)) {
-      return Html.EMPTY;
-    }
-    Optional<WorkContent> found = context.operator().content(work);
-    if (found.isEmpty()) {
-      return Html.EMPTY;
-    }
-    WorkContent content = found.get();
+  private static Html content(WorkContent content) {
     List<Html> headers = new ArrayList<>();
     content.headers().forEach((name, value) -> add(headers, name, value));
     return Html.of(

@@ -1,6 +1,10 @@
 package dev.handofffence.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static dev.handofffence.console.Locators.button;
+import static dev.handofffence.console.Locators.choice;
+import static dev.handofffence.console.Locators.field;
+import static dev.handofffence.console.Locators.link;
 import static org.assertj.core.api.Assertions.fail;
 
 import com.microsoft.playwright.Browser;
@@ -13,7 +17,6 @@ import com.microsoft.playwright.options.ScreenshotType;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -60,10 +63,10 @@ class ConsoleInBrowserTest {
     fixture.ambiguousJob(key);
     try (BrowserContext context = open("anna", options().setJavaScriptEnabled(hasScripts))) {
       Page page = context.newPage();
-      page.navigate(fixture.url("/"));
+      page.navigate(fixture.url("/?refresh=off"));
       field(page, "Key or ID").fill(key);
       button(page, "Find").click();
-      assertThat(page.getByText("must be resolved manually")).isVisible();
+      assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
       choice(page, "The effect happened").check();
       field(page, "Provider result").fill("ch_17");
@@ -79,10 +82,10 @@ class ConsoleInBrowserTest {
     fixture.ambiguousJob("order-5003");
     try (BrowserContext context = open("anna", options())) {
       Page page = context.newPage();
-      page.navigate(fixture.url("/"));
+      page.navigate(fixture.url("/?refresh=off"));
       type(page, field(page, "Key or ID"), "order-5003");
       page.keyboard().press("Enter");
-      assertThat(page.getByText("must be resolved manually")).isVisible();
+      assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
       tabTo(page, choice(page, "The effect happened"));
       page.keyboard().press("Space");
@@ -117,7 +120,7 @@ class ConsoleInBrowserTest {
   private static void assertResolved(Page page) {
     assertThat(page.getByRole(AriaRole.STATUS)).hasText("Action applied.");
     assertThat(page.getByText("anna: The charge is in the dashboard")).isVisible();
-    assertThat(page.locator(".situation")).hasText("succeeded The effect happened.");
+    assertThat(page.locator(".effect h2 strong")).hasText("Yes");
   }
 
   private static void type(Page page, Locator field, String text) {
@@ -138,7 +141,7 @@ class ConsoleInBrowserTest {
   @ParameterizedTest
   @CsvSource({
     "workers, /workers",
-    "needs-attention, /",
+    "needs-attention, /attention",
     "work, /work",
     "no-work, /work?state=canceled",
     "suspended, /work?q=order-4711",
@@ -146,7 +149,7 @@ class ConsoleInBrowserTest {
     "succeeded, /work?q=order-89",
     "long-key, /work?q=" + BusyShop.LONG_KEY,
     "contracts, /contracts",
-    "store, /store",
+    "store, /store?diagnose=1",
     "no-page, /other"
   })
   void everyPage_isAccessible(String name, String path) {
@@ -160,8 +163,8 @@ class ConsoleInBrowserTest {
     try (ConsoleFixture empty = new ConsoleFixture();
         BrowserContext context = open("vera", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      for (String name : List.of("needs-attention", "contracts", "workers")) {
-        page.navigate(empty.url(name.equals("needs-attention") ? "/" : "/" + name));
+      for (String name : List.of("attention", "contracts", "workers")) {
+        page.navigate(empty.url("/" + name));
         PageChecks.at(page, "empty-" + name);
       }
       page.navigate(fixture.url("/work?q=order-4711"));
@@ -175,13 +178,13 @@ class ConsoleInBrowserTest {
   void recentFailures_areRetriedInBulk() {
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
-      page.navigate(fixture.url("/"));
+      page.navigate(fixture.url("/attention"));
       link(page, "failures of the last hour").click();
       PageChecks.at(page, "many");
 
       choice(page, "Retry all now").check();
       field(page, "Reason").fill("The provider accepts cards again");
-      button(page, "Preview").click();
+      button(page, "Preview all matches").click();
       PageChecks.at(page, "many-preview");
 
       button(page, "Retry all now").click();
@@ -197,7 +200,7 @@ class ConsoleInBrowserTest {
       restored.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
       restored.restore();
       Page page = context.newPage();
-      page.navigate(restored.url("/"));
+      page.navigate(restored.url("/?refresh=off"));
       link(page, "Workers").click();
       link(page, "rotate the epoch").click();
       PageChecks.at(page, "restored");
@@ -250,23 +253,5 @@ class ConsoleInBrowserTest {
 
   private static Browser.NewContextOptions options() {
     return new Browser.NewContextOptions();
-  }
-
-  private static Locator link(Page page, String name) {
-    return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true));
-  }
-
-  private static Locator field(Page page, String label) {
-    return page.getByLabel(label, new Page.GetByLabelOptions().setExact(true));
-  }
-
-  private static Locator choice(Page page, String begin) {
-    return page.getByRole(
-        AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + begin)));
-  }
-
-  private static Locator button(Page page, String name) {
-    return page.getByRole(
-        AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
   }
 }

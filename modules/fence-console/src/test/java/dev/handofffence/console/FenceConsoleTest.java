@@ -25,7 +25,9 @@ class FenceConsoleTest {
   @Test
   void ambiguousJob_isResolvedWithActorAndReason() {
     UUID work = FIXTURE.ambiguousJob("order-4711");
-    assertThat(FIXTURE.get("vera", "/").body()).contains("Suspended").contains("manual_resolution");
+    assertThat(FIXTURE.get("vera", "/attention").body())
+        .contains("Waiting for a decision")
+        .contains("manual_resolution");
     HttpResponse<String> found = FIXTURE.get("anna", "/work?q=order-4711");
     assertThat(found.headers().firstValue("Location")).contains("/admin/fence/work/" + work);
     HttpResponse<String> page = FIXTURE.get("anna", "/work/" + work);
@@ -80,7 +82,7 @@ class FenceConsoleTest {
     assertThat(response.statusCode()).isEqualTo(409);
     assertThat(response.body())
         .contains("has changed since you opened the page")
-        .contains(">ready<");
+        .contains(">retrying<");
     cancel(work);
   }
 
@@ -212,16 +214,46 @@ class FenceConsoleTest {
         "/work",
         ConsoleFixture.form(
             FIXTURE.post(
-                "anna", "/work", actionForm(FIXTURE.get("anna", "/work?state=ready"), "cancel"))));
+                "anna",
+                "/work",
+                actionForm(FIXTURE.get("anna", "/work?state=retrying"), "cancel"))));
   }
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"/", "/work", "/contracts", "/workers", "/store", "/console.css", "/icon.svg"})
+      strings = {
+        "/",
+        "/work",
+        "/attention",
+        "/calls",
+        "/providers",
+        "/contracts",
+        "/workers",
+        "/store",
+        "/store?diagnose=1",
+        "/console.css",
+        "/icon.svg"
+      })
   void everyPage_usesTheBasePathAndRequiresAUser(String path) {
     assertThat(FIXTURE.get("vera", path).statusCode()).isEqualTo(200);
     assertThat(FIXTURE.get("vera", path).body()).doesNotContain("href=\"/work");
     assertThat(FIXTURE.get("nobody", path).statusCode()).isEqualTo(403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/providers", "/calls", "/conflicts", "/failovers"})
+  void unsignedForm_isRefused(String path) {
+    assertThat(FIXTURE.post("anna", path, Map.of("reason", "forged")).statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void emptyOrMalformedSelection_isRejected() {
+    FIXTURE.run("order-selection", "a note", WorkExit.failedWithoutEffect("refused"));
+    Map<String, String> form = actionForm(FIXTURE.get("anna", "/work"), "cancel");
+
+    assertThat(FIXTURE.post("anna", "/work", form).body()).contains("Select at least one job");
+    form.put("row.1", "x*y");
+    assertThat(FIXTURE.post("anna", "/work", form).statusCode()).isEqualTo(400);
   }
 
   @Test
@@ -229,7 +261,7 @@ class FenceConsoleTest {
     assertThat(FIXTURE.get("vera", "/other").statusCode()).isEqualTo(404);
     assertThat(FIXTURE.get("vera", "/work/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
     assertThat(FIXTURE.get("vera", "/work/x").statusCode()).isEqualTo(404);
-    assertThat(FIXTURE.get("vera", "/work?q=no%20key").statusCode()).isEqualTo(400);
+    assertThat(FIXTURE.get("vera", "/work?q=no%0Akey").statusCode()).isEqualTo(400);
   }
 
   @ParameterizedTest

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class KilledBulkActionTest {
 
   private static final int JOBS = 10_000;
-  private static final String SEARCH = "/work?state=suspended&code=contract_unavailable";
+  private static final String SEARCH = "/work?state=needs_attention&code=contract_unavailable";
 
   private final ConsoleFixture fixture = new ConsoleFixture();
 

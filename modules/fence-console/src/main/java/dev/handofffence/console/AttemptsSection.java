@@ -1,0 +1,94 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Shows the attempts of a job with their handoffs and exceptions, newest first.
+ *
+ * @param showsMessages whether the user may read application data; others see only exception
+ *     classes
+ */
+record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean showsMessages) {
+
+  Html render() {
+    List<Html> attempts =
+        details.permits().stream()
+            .sorted(Comparator.comparingInt(PermitView::attempt).reversed())
+            .map(this::attempt)
+            .toList();
+    return Html.of(
+        "{}{}{}",
+        Layout.section(
+            "Attempts", attempts.isEmpty() ? Html.of("<p>No attempt is recorded.</p>") : attempts),
+        latest(ErrorSource.CALLBACK, "Last callback error"),
+        latest(ErrorSource.RECONCILER, "Last reconciler error"));
+  }
+
+  private Optional<Html> latest(ErrorSource source, String title) {
+    return errors.stream()
+        .filter(error -> error.source() == source)
+        .max(Comparator.comparing(WorkError::recordedAt))
+        .map(
+            error ->
+                Layout.section(title, List.of(Labels.timestamp(error.recordedAt()), error(error))));
+  }
+
+  private Html attempt(PermitView permit) {
+    List<Html> facts = new ArrayList<>();
+    permit.worker().ifPresent(worker -> facts.add(Layout.fact("Worker", worker)));
+    facts.add(Layout.fact("Started", Labels.timestamp(permit.grantedAt())));
+    facts.add(
+        Layout.fact(
+            "Handoff",
+            permit.handedOffAt().map(Labels::timestamp).orElse(Html.of("None recorded"))));
+    permit
+        .settledAt()
+        .ifPresent(time -> facts.add(Layout.fact("Finished", Labels.timestamp(time))));
+    permit
+        .reference()
+        .ifPresent(reference -> facts.add(Layout.fact("Reference", Labels.code(reference))));
+    return Html.of(
+        "<div class=\"attempt\"><h3>Attempt {} {} {}</h3><dl>{}</dl>{}</div>\n",
+        permit.attempt(),
+        outcome(permit.state()),
+        permit.code().map(Labels::code),
+        facts,
+        errors.stream()
+            .filter(
+                error ->
+                    error.source() == ErrorSource.ATTEMPT
+                        && error.number() == permit.leaseGeneration())
+            .map(this::error)
+            .toList());
+  }
+
+  private static Html outcome(PermitState state) {
+    return switch (state) {
+      case ADMITTED -> Labels.status(WorkStatus.RUNNING);
+      case NO_EFFECT -> Labels.pill("no", "no effect");
+      case APPLIED -> Labels.pill("succeeded", "effect happened");
+      case UNRESOLVED -> Labels.pill("unknown", "outcome unknown");
+    };
+  }
+
+  private Html error(WorkError error) {
+    return Html.of(
+        "<div class=\"exception\"><strong>{}</strong>{}</div>",
+        error.exceptionClass(),
+        showsMessages
+            ? Html.of(
+                "<p>{}</p><details><summary>Stack trace</summary><pre>{}</pre></details>",
+                error.message(),
+                error.stackTrace())
+            : Html.of("<p>The message requires the permission to read payloads.</p>"));
+  }
+}

@@ -1,0 +1,74 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkDetails;
+import java.util.List;
+import java.util.Map;
+
+/** Shows and acknowledges the open conflicts of a job. */
+final class ConflictSection {
+
+  private final PageContext context;
+
+  ConflictSection(PageContext context) {
+    this.context = context;
+  }
+
+  List<Html> render(WorkDetails details) {
+    if (details.history().stream().noneMatch(entry -> entry.event().equals("conflict"))) {
+      return List.of();
+    }
+    return context.operator().conflicts().stream()
+        .filter(conflict -> conflict.work().workId().equals(details.work().workId()))
+        .map(this::render)
+        .toList();
+  }
+
+  private Html render(WorkConflict conflict) {
+    return Html.of(
+        """
+    <section class="alert"><h2>Conflicting outcome</h2>
+    <p>{}. Handle it at the provider, for example with a refund, then acknowledge it. The job's state does not change.</p>
+    <dl>{}{}{}{}</dl>{}</section>
+    """,
+        Labels.conflict(conflict.kind()),
+        Layout.fact("Reported", Labels.timestamp(conflict.recordedAt())),
+        Layout.fact("Source", conflict.source()),
+        conflict.reference().map(reference -> Layout.fact("Reference", Labels.code(reference))),
+        conflict
+            .result()
+            .filter(result -> context.request().user().has(ConsoleUser.Permission.READ_PAYLOADS))
+            .map(result -> Layout.fact("Result", Labels.code(result))),
+        context.form(
+            "/conflicts",
+            subject(conflict),
+            Html.hidden(
+                Map.of(
+                    "job",
+                    conflict.work().workId().toString(),
+                    "number",
+                    String.valueOf(conflict.number()))),
+            Html.button("acknowledge", "Acknowledge")));
+  }
+
+  private static String subject(WorkConflict conflict) {
+    return subject(conflict.work().workId(), conflict.number());
+  }
+
+  private static String subject(Object job, Object number) {
+    return "conflict " + job + " " + number;
+  }
+
+  ConsoleResponse submit() {
+    String subject = subject(context.field("job"), context.field("number"));
+    return context.ifSigned(
+        subject,
+        () -> {
+          context.operator().conflicts().stream()
+              .filter(conflict -> subject(conflict).equals(subject))
+              .forEach(conflict -> context.operator().acknowledge(conflict, context.audit()));
+          return ConsoleResponse.redirect(
+              context.path(WorkPage.PATH + context.field("job")) + "?done=1");
+        });
+  }
+}

@@ -1,0 +1,82 @@
+package dev.handofffence.console;
+
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.WorkContent;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The top of the job page: whether the effect happened, the job's status, and its IDs at the
+ * provider.
+ *
+ * @param content empty if the user may not read it
+ */
+record EffectSection(WorkDetails details, Optional<FlowWait> flow, Optional<WorkContent> content) {
+
+  /** A longer result is shown only with the payload. */
+  private static final int MAX_RESULT_BYTES = 200;
+
+  Html render() {
+    WorkView work = details.work();
+    return Html.of(
+        """
+    <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
+    <p>{} {}</p>
+    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}</dl></section>
+    """,
+        Labels.lower(details.effect()),
+        Labels.capitalized(details.effect()),
+        answer(),
+        work.suspendReason().map(reason -> Labels.nextStep(reason, work.ambiguous())),
+        Labels.status(work.status()),
+        details
+            .runningAttempt()
+            .filter(attempt -> work.status() == WorkStatus.RUNNING)
+            .map(Labels::running)
+            .orElseGet(() -> Labels.explanation(Explanation.of(work, flow))),
+        work.code().map(Labels::code),
+        Layout.fact("Provider key", Labels.code(work.providerKey())),
+        details.reference().map(reference -> Layout.fact("Reference", Labels.code(reference))),
+        result());
+  }
+
+  private Optional<Html> result() {
+    return content
+        .filter(stored -> Set.of("text", "json").contains(stored.resultFormat()))
+        .flatMap(WorkContent::result)
+        .filter(bytes -> bytes.length <= MAX_RESULT_BYTES)
+        .map(
+            bytes -> Layout.fact("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
+  }
+
+  private String answer() {
+    WorkState state = details.work().state();
+    if (details.work().isPurged()) {
+      return "The payload and history were purged. Only the final state remains.";
+    }
+    return switch (details.effect()) {
+      case YES ->
+          state == WorkState.SUCCEEDED
+              ? "The effect is confirmed."
+              : "The effect was confirmed by an outcome that the job's state does not reflect.";
+      case NO ->
+          state.isTerminal()
+              ? "The job finished without an effect."
+              : "Not so far. The job has not finished.";
+      case UNKNOWN ->
+          switch (state) {
+            case LEASED -> "An attempt is in progress.";
+            case PENDING -> "The provider accepted the request and will report the outcome later.";
+            case READY, SUSPENDED -> "A request may have reached the provider.";
+            case SUCCEEDED, FAILED, CANCELED ->
+                "A later outcome contradicts the job's state. Check with the provider.";
+          };
+    };
+  }
+}

@@ -1,0 +1,86 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkStatus;
+import java.util.List;
+
+/** Lists detected failovers and restores, and records their review. */
+final class FailoverSection {
+
+  private static final String SUBJECT = "failover ";
+
+  private final PageContext context;
+
+  FailoverSection(PageContext context) {
+    this.context = context;
+  }
+
+  Html render() {
+    List<FailoverView> failovers = context.operator().failovers();
+    if (failovers.isEmpty()) {
+      return Html.EMPTY;
+    }
+    return Html.of(
+        "{}{}",
+        Layout.section("Failovers", table(failovers)),
+        failovers.stream()
+            .filter(each -> context.canOperate() && each.acknowledgedAt().isEmpty())
+            .map(this::form)
+            .toList());
+  }
+
+  static Html table(List<FailoverView> failovers) {
+    return Layout.table(
+        "Failovers",
+        List.of("Failover", "Detected", "Data loss", "Affected jobs", "Review"),
+        failovers.stream().map(FailoverSection::row).toList());
+  }
+
+  private static List<Object> row(FailoverView failover) {
+    return List.of(
+        Labels.capitalized(failover.kind()) + " #" + failover.id(),
+        Labels.timestamp(failover.detectedAt()),
+        failover.lossless() ? "None" : "Possible",
+        Labels.count(failover.ambiguousJobs()),
+        failover.acknowledgedAt().isEmpty()
+            ? Labels.status(WorkStatus.NEEDS_ATTENTION)
+            : failover.actor().map(actor -> actor + ": ").orElse("")
+                + failover.reason().orElse(""));
+  }
+
+  private Html form(FailoverView failover) {
+    Html fields =
+        Html.of(
+            """
+    <input type="hidden" name="failover" value="{}">
+    <fieldset><legend>Can the database have lost commits?</legend>
+    <label class="choice"><input type="radio" name="loss" value="possible" required>
+    <strong>Possibly</strong><span>The outcomes of the affected jobs stay unknown.</span></label>
+    <label class="choice"><input type="radio" name="loss" value="none" required>
+    <strong>Nothing was lost</strong><span>The affected jobs continue. If commits were lost, they can repeat their effects.</span></label>
+    </fieldset>
+    """,
+            failover.id());
+    return Layout.section(
+        "Review failover #" + failover.id(),
+        context.form(
+            "/failovers",
+            SUBJECT + failover.id(),
+            fields,
+            Html.button("acknowledge", "Acknowledge")));
+  }
+
+  ConsoleResponse submit() {
+    return context.ifSigned(SUBJECT + context.field("failover"), this::acknowledge);
+  }
+
+  private ConsoleResponse acknowledge() {
+    int id = Integer.parseInt(context.field("failover"));
+    if (context.field("loss").equals("none")) {
+      context.operator().confirmNoDataLoss(id, context.audit());
+    } else {
+      context.operator().acknowledgeFailover(id, context.audit());
+    }
+    return new StorePage(context).show(Layout.notice("good", "Failover acknowledged."));
+  }
+}

@@ -1,0 +1,240 @@
+package dev.handofffence.console;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
+import dev.handofffence.Problem;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Shows and changes pauses, limits and circuit breakers. */
+final class ProvidersPage {
+
+  private static final String PATH = "/providers";
+  private static final String PROVIDER = "provider:";
+  private static final String CONTRACT = "contract:";
+  private static final String UNCHANGED = "Nothing changed.";
+
+  private final PageContext context;
+
+  ProvidersPage(PageContext context) {
+    this.context = context;
+  }
+
+  ConsoleResponse show() {
+    return show(200, Html.EMPTY);
+  }
+
+  private ConsoleResponse show(int status, Html notice) {
+    List<ProviderView> providers = context.operator().providers();
+    List<Html> parts = new ArrayList<>(List.of(notice));
+    context
+        .operator()
+        .pauses()
+        .forEach(
+            pause ->
+                parts.add(
+                    resumable(
+                        pause.target(),
+                        Html.of(
+                            "Paused by {} at {}: {}",
+                            pause.actor(),
+                            Labels.timestamp(pause.pausedAt()),
+                            pause.reason()))));
+    providers.stream()
+        .filter(ProvidersPage::isHeld)
+        .forEach(provider -> parts.add(resumable(provider.target(), state(provider))));
+    if (providers.isEmpty()) {
+      parts.add(Layout.notice("plain", "No contract has been registered yet."));
+    } else {
+      parts.add(
+          Layout.table(
+              "Providers",
+              List.of("Provider", "Contracts", "State", "Running", "Limit"),
+              providers.stream().map(ProvidersPage::row).toList()));
+      if (context.canOperate()) {
+        parts.add(pauseForm(providers));
+        parts.add(limitForm(providers));
+      }
+    }
+    return context.page(status, PATH, "Providers", Html.of("{}", parts));
+  }
+
+  /** Whether the circuit is open or the provider has requested a delay. */
+  static boolean isHeld(ProviderView provider) {
+    return provider
+        .waiting()
+        .map(FlowWait::reason)
+        .filter(
+            reason -> reason == FlowWait.Reason.CIRCUIT_OPEN || reason == FlowWait.Reason.THROTTLED)
+        .isPresent();
+  }
+
+  static String name(FlowTarget target) {
+    return target
+            .provider()
+            .map("Provider "::concat)
+            .or(() -> target.contract().map("Contract "::concat))
+            .orElse("All jobs")
+        + inScope(target);
+  }
+
+  private static String inScope(FlowTarget target) {
+    return target.scope().map(" in scope "::concat).orElse("");
+  }
+
+  static Html state(ProviderView provider) {
+    return provider
+        .waiting()
+        .map(Explanation::of)
+        .map(Labels::explanation)
+        .orElse(Labels.pill("succeeded", "active"));
+  }
+
+  private static List<Object> row(ProviderView provider) {
+    return List.of(
+        provider.name() + inScope(provider.target()),
+        String.join(", ", provider.contracts()),
+        state(provider),
+        provider.running(),
+        provider.limit() + (provider.overridden() ? " (override)" : ""));
+  }
+
+  private Html resumable(FlowTarget target, Html why) {
+    String jobs =
+        target
+            .provider()
+            .map(PROVIDER::concat)
+            .or(() -> target.contract().map(CONTRACT::concat))
+            .orElse("");
+    return Html.of(
+        "<section class=\"alert\"><h2>{}</h2><p>{}</p>{}</section>\n",
+        name(target),
+        why,
+        context.form(
+            PATH,
+            PATH,
+            Html.hidden(Map.of("jobs", jobs, "scope", target.scope().orElse(""))),
+            Html.button("resume", "Resume")));
+  }
+
+  private Html pauseForm(List<ProviderView> providers) {
+    Html fields =
+        Html.of(
+            """
+    <label>Jobs<select name="jobs" required><option value="">Choose…</option>
+    <optgroup label="Providers">{}</optgroup><optgroup label="Contracts">{}</optgroup>
+    <option value="scope">All jobs of a scope</option></select></label>
+    <label>Scope<input name="scope" placeholder="all scopes"></label>
+    """,
+            options(PROVIDER, providers.stream().map(ProviderView::name)),
+            options(
+                CONTRACT, providers.stream().flatMap(provider -> provider.contracts().stream())));
+    return Layout.section(
+        "Pause",
+        Html.of(
+            "<p>Workers claim no more jobs until you resume. Claimed attempts finish, and waiting uses no retries.</p>{}",
+            context.form(PATH, PATH, fields, Html.button("pause", "Pause"))));
+  }
+
+  private Html limitForm(List<ProviderView> providers) {
+    Html fields =
+        Html.of(
+            """
+    <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
+    <label>Scope<input name="scope" placeholder="all scopes"></label>
+    <label>Concurrency<input type="number" name="concurrency" min="1" placeholder="unlimited"></label>
+    <label>Rate<input type="number" name="rate" min="1" placeholder="unlimited"></label>
+    <label>Per<select name="seconds"><option value="1">second</option><option value="60">minute</option>
+    <option value="3600">hour</option><option value="86400">day</option></select></label>
+    """,
+            options(PROVIDER, providers.stream().map(ProviderView::name)));
+    return Layout.section(
+        "Override a limit",
+        Html.of(
+            "<p>An override replaces both declared limits and survives deployments.</p>{}",
+            context.form(
+                PATH,
+                PATH,
+                fields,
+                List.of(
+                    Html.button("limit", "Set limit"), Html.button("reset", "Remove override")))));
+  }
+
+  private static List<Html> options(String kind, Stream<String> names) {
+    return names
+        .distinct()
+        .map(name -> Html.of("<option value=\"{}\">{}</option>", kind + name, name))
+        .toList();
+  }
+
+  ConsoleResponse submit() {
+    return context.ifSigned(
+        PATH,
+        () -> {
+          try {
+            return show(200, Layout.notice("good", execute()));
+          } catch (FenceException e) {
+            return show(
+                Messages.status(e.problem()), Layout.notice("bad", String.valueOf(e.getMessage())));
+          }
+        });
+  }
+
+  private String execute() {
+    FlowTarget target =
+        new FlowTarget(
+            selected(PROVIDER), selected(CONTRACT), context.request().parameter("scope"));
+    WorkOperator operator = context.operator();
+    AuditInfo audit = context.audit();
+    return switch (context.field("action")) {
+      case "pause" -> operator.pause(target, audit) ? "Paused." : UNCHANGED;
+      case "resume" -> operator.resume(target, audit) ? "Resumed." : UNCHANGED;
+      case "reset" -> operator.resetLimit(target, audit) ? "Override removed." : UNCHANGED;
+      case "limit" -> {
+        operator.overrideLimit(target, limit(), audit);
+        yield "Limit set.";
+      }
+      default -> throw new FenceException(Problem.INVALID_REQUEST, "the action is unknown");
+    };
+  }
+
+  private Optional<String> selected(String kind) {
+    return context
+        .request()
+        .parameter("jobs")
+        .filter(jobs -> jobs.startsWith(kind))
+        .map(jobs -> jobs.substring(kind.length()));
+  }
+
+  private Limit limit() {
+    Optional<Limit> concurrency = number("concurrency").map(Limit::concurrency);
+    return number("rate")
+        .map(
+            rate ->
+                concurrency
+                    .orElse(Limit.none())
+                    .andRate(rate, Duration.ofSeconds(number("seconds").orElse(1))))
+        .or(() -> concurrency)
+        .orElseThrow(
+            () ->
+                new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
+  }
+
+  private Optional<Integer> number(String name) {
+    try {
+      return context.request().parameter(name).map(Integer::valueOf);
+    } catch (NumberFormatException e) {
+      throw new FenceException(Problem.INVALID_REQUEST, name + " must be an integer");
+    }
+  }
+}

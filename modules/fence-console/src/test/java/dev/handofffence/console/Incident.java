@@ -1,0 +1,72 @@
+package dev.handofffence.console;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.worker.Worker;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import org.jooq.DSLContext;
+
+/** A provider outage with a lost response, a decline, a failing callback and a conflict. */
+final class Incident
+    implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+
+  static final WorkContract<String, String> PAYOUT =
+      WorkContract.of("send-payout", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .notifyOnCompletion();
+
+  static void create(ConsoleFixture fixture) {
+    WorkQueue queue = fixture.queue();
+    for (String cause : List.of("lost", "paid", "declined", "outage", "pending", "conflict")) {
+      queue.enqueueAndCommit(PAYOUT.request("payout-" + cause, cause));
+    }
+    Worker.Builder worker = Worker.builder(queue).register(new Incident());
+    worker.runOnce(6, Duration.ofMinutes(5));
+    fixture.advanceTime(Duration.ofHours(2));
+    fixture.sql(
+        "UPDATE durable.dispatch SET due_at = now() + interval '1 hour' WHERE state = 'ready'");
+    queue.enqueueAndCommit(PAYOUT.request("payout-recent-outage", "outage"));
+    queue.enqueueAndCommit(PAYOUT.request("payout-recent-decline", "declined"));
+    worker.runOnce(6, Duration.ofMinutes(5));
+    queue.complete(PAYOUT, "payout-conflict", "po_82", Evidence.applied("po_82"));
+    queue.enqueueAndCommit(PAYOUT.request("payout-later", "paid").delay(Duration.ofDays(1)));
+  }
+
+  @Override
+  public WorkContract<String, String> contract() {
+    return PAYOUT;
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<String, String> work) {
+    if (work.payload().equals("outage")) {
+      return WorkExit.failedWithoutEffect("provider_503");
+    }
+    return work.handOff(tx -> true)
+        .thenSubmit(
+            key ->
+                switch (work.payload()) {
+                  case "lost" ->
+                      throw new SocketTimeoutException("No response from <bank> after 30 s");
+                  case "paid" -> WorkExit.succeeded("po_17");
+                  case "pending" -> WorkExit.pending("po_18", Duration.ofDays(3));
+                  default -> WorkExit.rejected("account_closed");
+                });
+  }
+
+  @Override
+  public void onCompletion(DSLContext tx, Work<String, String> work) {
+    if (work.state() == WorkState.SUCCEEDED) {
+      throw new IllegalStateException("The ledger is closed");
+    }
+  }
+}

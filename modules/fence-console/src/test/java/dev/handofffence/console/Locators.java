@@ -1,0 +1,30 @@
+package dev.handofffence.console;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import java.util.regex.Pattern;
+
+/** Finds elements by role and label, as a user does. */
+final class Locators {
+
+  private Locators() {}
+
+  static Locator link(Page page, String name) {
+    return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+
+  static Locator field(Page page, String label) {
+    return page.getByLabel(label, new Page.GetByLabelOptions().setExact(true));
+  }
+
+  static Locator choice(Page page, String begin) {
+    return page.getByRole(
+        AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + begin)));
+  }
+
+  static Locator button(Page page, String name) {
+    return page.getByRole(
+        AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+}

@@ -1,0 +1,244 @@
+package dev.handofffence.console;
+
+import static dev.handofffence.console.Locators.button;
+import static dev.handofffence.console.Locators.choice;
+import static dev.handofffence.console.Locators.field;
+import static dev.handofffence.console.Locators.link;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Answers an operator's questions during an incident, each within two pages of the navigation. */
+@Tag("slow")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class OnCallInBrowserTest {
+
+  private static final WorkContract<String, String> SLOW =
+      WorkContract.of("export", String.class, String.class, ProviderSafety.IDEMPOTENT)
+          .timeout(Duration.ofMinutes(10));
+
+  private static Chromium chromium;
+  private static ConsoleFixture fixture;
+  private static Page page;
+
+  @BeforeAll
+  static void open() {
+    chromium = Chromium.start();
+    fixture = new ConsoleFixture();
+    Incident.create(fixture);
+    page =
+        chromium
+            .open(
+                new Browser.NewContextOptions()
+                    .setBypassCSP(true)
+                    .setExtraHTTPHeaders(Map.of("X-User", "olga")))
+            .newPage();
+  }
+
+  @AfterAll
+  static void close() {
+    if (fixture != null) {
+      fixture.close();
+      chromium.close();
+    }
+  }
+
+  @BeforeEach
+  void home() {
+    page.navigate(fixture.url("/?refresh=off"));
+  }
+
+  @Test
+  @Order(1)
+  void whatIsStuckAndSinceWhen() {
+    tab("Needs attention");
+    PageChecks.at(page, "incident");
+    assertThat(text("main"))
+        .containsSubsequence(
+            "payout-conflict", "Retrying", "Completion callback", "account_closed");
+    assertThat(text("section:has(h2:has-text('Retrying'))")).contains("send-payout", "2 h");
+
+    link(page, "1 call").click();
+    assertThat(text("main")).contains("payout-paid", "IllegalStateException");
+    PageChecks.at(page, "calls");
+    submit("Retry now");
+    assertThat(text(".notice")).isEqualTo("1 call is due now");
+  }
+
+  @Test
+  @Order(2)
+  void didTheEffectHappen() {
+    find("payout-lost");
+    page.getByText("Stack trace").first().click();
+    PageChecks.at(page, "retrying");
+    assertThat(text(".effect")).contains("Unknown", "retrying", "Backing off until");
+    assertThat(text(".attempt"))
+        .contains("No response from <bank>")
+        .doesNotContain("None recorded");
+    assertThat(fixture.get("vera", page.url().substring(fixture.url("").length())).body())
+        .contains("SocketTimeoutException")
+        .doesNotContain("No response");
+    find("payout-paid");
+    assertThat(text(".effect")).contains("Yes", "po_17");
+    assertThat(text("main")).contains("The ledger is closed");
+    find("payout-declined");
+    assertThat(text(".effect h2 strong")).isEqualTo("No");
+    find("payout-pending");
+    assertThat(text(".effect")).contains("Unknown", "po_18", "until");
+    assertThat(choice(page, "Retry now").count()).isZero();
+  }
+
+  @Test
+  void lastHour_isRetriedWithoutItsRejections() {
+    tab("Needs attention");
+    link(page, "failures of the last hour").click();
+    choice(page, "Retry all now").check();
+    submit("Preview all matches");
+    assertThat(text("section"))
+        .contains("1 job would change", "provider_503")
+        .doesNotContain("account_closed");
+    button(page, "Retry all now").click();
+    assertThat(text(".notice")).isEqualTo("1 job changed");
+  }
+
+  @Test
+  @Order(4)
+  void provider_isPausedLimitedAndResumed() {
+    tab("Providers");
+    form("Pause").locator("[name=jobs]").selectOption("provider:send-payout");
+    submit("Pause");
+    form("Set limit").locator("[name=jobs]").selectOption("provider:send-payout");
+    field(page, "Concurrency").fill("3");
+    submit("Set limit");
+    PageChecks.at(page, "providers");
+    assertThat(text("main")).contains("Paused by olga", "3 concurrent (override)");
+    find("payout-lost");
+    assertThat(text(".effect")).contains("Paused until an operator resumes it");
+    tab("Providers");
+    submit("Resume");
+    assertThat(text("main")).contains("Resumed.").doesNotContain("Paused");
+  }
+
+  @Test
+  @Order(3)
+  void prefixSearch_changesOnlyTheSelectedRows() {
+    find("payout-");
+    field(page, "Select payout-later").check();
+    PageChecks.at(page, "selection");
+    assertThat(text("tr:has(:checked)")).contains("scheduled", "until");
+    choice(page, "Cancel all").check();
+    submit("Preview selected jobs");
+    button(page, "Cancel all").click();
+    assertThat(text(".notice")).isEqualTo("1 job changed");
+    find("payout-later");
+    assertThat(text(".situation")).contains("canceled");
+  }
+
+  @Test
+  void conflict_isAcknowledgedAndTheAnswerStaysYes() {
+    find("payout-conflict");
+    PageChecks.at(page, "conflict");
+    submit("Acknowledge");
+    assertThat(text(".effect")).contains("Yes", "failed", "po_82");
+    assertThat(page.locator(".alert").count()).isZero();
+  }
+
+  @Test
+  void runningJob_namesItsWorker() throws Exception {
+    CompletableFuture<Void> started = new CompletableFuture<>();
+    CompletableFuture<WorkExit<String>> response = new CompletableFuture<>();
+    fixture.queue().enqueueAndCommit(SLOW.request("order-hung", "a note"));
+    Worker worker =
+        Worker.builder(fixture.queue())
+            .name("shop-1")
+            .register(new Hanging(started, response))
+            .start();
+    try {
+      started.get(5, TimeUnit.MINUTES);
+      find("order-hung");
+      assertThat(text(".effect")).contains("Unknown", "Running on shop-1 since");
+    } finally {
+      response.complete(WorkExit.rejected("declined"));
+      worker.close();
+    }
+  }
+
+  /** Runs last, because a failover makes the other jobs ambiguous. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void failover_isReviewed() {
+    fixture.sql("UPDATE durable.server SET timeline = 0");
+    fixture.failed("order-after-failover");
+    tab("Needs attention");
+    link(page, "Review the failover").click();
+    PageChecks.at(page, "failover");
+    choice(page, "Nothing was lost").check();
+    submit("Acknowledge");
+    assertThat(text("table")).contains("None", "olga: INC-42");
+  }
+
+  private static void tab(String name) {
+    page.locator("header nav").getByText(name).click();
+    page.waitForLoadState();
+  }
+
+  private static void find(String key) {
+    field(page, "Key or ID").fill(key);
+    button(page, "Find").click();
+    page.waitForLoadState();
+  }
+
+  private static Locator form(String buttonName) {
+    return page.locator("form")
+        .filter(new Locator.FilterOptions().setHas(button(page, buttonName)));
+  }
+
+  private static void submit(String buttonName) {
+    form(buttonName).getByLabel("Reason").fill("INC-42");
+    button(page, buttonName).click();
+  }
+
+  private static String text(String selector) {
+    page.waitForLoadState();
+    return page.locator(selector).first().innerText();
+  }
+
+  private record Hanging(
+      CompletableFuture<Void> started, CompletableFuture<WorkExit<String>> response)
+      implements WorkExecutor<String, String> {
+    @Override
+    public WorkContract<String, String> contract() {
+      return SLOW;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true)
+          .thenSubmit(
+              key -> {
+                started.complete(null);
+                return response.join();
+              });
+    }
+  }
+}
