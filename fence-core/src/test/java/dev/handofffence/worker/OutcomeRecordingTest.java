@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Outcomes are recorded despite executor exceptions and database errors. */
 @Timeout(300)
+@Tag("slow")
 class OutcomeRecordingTest {
 
   private Store store;

@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+import org.junit.jupiter.api.Tag;
 import static dev.handofffence.fixture.OneDecision.TICKET;
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Slow or failing reconcilers do not affect other jobs. */
 @Timeout(300)
+@Tag("slow")
 class ReconcilerLimitsTest {
 
   private static final Duration SHORT = Duration.ofSeconds(1);

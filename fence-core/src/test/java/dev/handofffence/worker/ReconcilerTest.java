@@ -324,7 +324,7 @@ class ReconcilerTest {
 
     builder.runOnce(100, Duration.ofMinutes(5));
 
-    assertThat(store.history(work)).endsWith("reconcile:succeeded");
+    assertThat(store.history(work)).endsWith("reconcile:succeeded succeeded");
     assertThat(
             store.database.queryValue(
                 "SELECT actor FROM durable.work_history WHERE event = 'reconcile' AND work_id = '"

@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationSource;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Lease renewal and the events that cancel an executor's token. */
 @Timeout(300)
+@Tag("slow")
 class RunOnceTokenTest {
 
   private static final Duration SHORT = Duration.ofSeconds(6);

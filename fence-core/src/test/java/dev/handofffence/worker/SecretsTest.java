@@ -197,7 +197,7 @@ class SecretsTest {
     assertSilent(() -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
     assertSilent(() -> AuditInfo.reason("hush").actor(long201));
     assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
-    assertSilent(() -> WorkFilter.byKey("hush/hush"));
+    assertSilent(() -> WorkFilter.byKey("hush\nhush"));
     assertSilent(() -> definition("hush hush", WorkerFixture.TEXT));
     assertSilent(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
     assertSilent(

@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A stuck application call occupies only its own slot and is never duplicated in the worker. */
 @Timeout(300)
+@Tag("slow")
 class StuckCallTest {
 
   private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");

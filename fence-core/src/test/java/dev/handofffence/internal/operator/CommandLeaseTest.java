@@ -82,9 +82,12 @@ class CommandLeaseTest {
     }
   }
 
+  /** The row lock makes the caller's commit wait for a synchronous standby. */
   @Test
-  void refusal_leavesTheCallersTransactionUsableAndUnlocked() throws SQLException {
+  void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+String before = fixture.store.everythingOf(work);
+String unlocked = "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w".formatted(work);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
 
@@ -92,12 +95,11 @@ class CommandLeaseTest {
 
       assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
       assertThat(application.scopes()).isEmpty();
-      assertThat(
-              fixture.store.database.queryValue(
-                  "SELECT work_id FROM durable.work WHERE work_id = '%s' FOR UPDATE NOWAIT"
-                      .formatted(work)))
-          .isEqualTo(work.toString());
-    }
+assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("0");
+application.commit();
+assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("1");
+}
+assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   /** Happens when two workers reconcile the same job concurrently. */
