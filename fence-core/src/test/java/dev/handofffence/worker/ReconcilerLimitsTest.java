@@ -1,6 +1,5 @@
 package dev.handofffence.worker;
 
-import org.junit.jupiter.api.Tag;
 import static dev.handofffence.fixture.OneDecision.TICKET;
 import static dev.handofffence.fixture.OneDecision.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

@@ -86,8 +86,10 @@ class CommandLeaseTest {
   @Test
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-String before = fixture.store.everythingOf(work);
-String unlocked = "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w".formatted(work);
+    String before = fixture.store.everythingOf(work);
+    String unlocked =
+        "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w"
+            .formatted(work);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("CREATE TEMP TABLE before AS SELECT 1 AS x");
 
@@ -95,11 +97,11 @@ String unlocked = "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id 
 
       assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
       assertThat(application.scopes()).isEmpty();
-assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("0");
-application.commit();
-assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("1");
-}
-assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+      assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("0");
+      application.commit();
+      assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("1");
+    }
+    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
   }
 
   /** Happens when two workers reconcile the same job concurrently. */
