@@ -32,8 +32,8 @@ final class WorkerProcess implements AutoCloseable {
     HANDOFF_NOT_COMMITTED,
     HANDOFF_COMMITTED,
     CHARGED,
-    END_NOT_REPORTED,
-    ORDER_TOLD_BUT_NOT_COMMITTED
+    OUTCOME_NOT_RECORDED,
+    CALLBACK_NOT_COMMITTED
   }
 
   private final Process process;
@@ -110,7 +110,7 @@ final class WorkerProcess implements AutoCloseable {
   /** Resumes the process and waits for it to exit. */
   void resume() throws IOException, InterruptedException {
     signal("-CONT");
-    process.outputWriter(StandardCharsets.UTF_8).append("go on\n").flush();
+    process.outputWriter(StandardCharsets.UTF_8).append("resume\n").flush();
     await("done");
   }
 
@@ -149,7 +149,7 @@ final class WorkerProcess implements AutoCloseable {
             new PausingExecutor(
                 new ChargeCard(provider),
                 () -> reach(Point.CLAIMED, stop),
-                () -> reach(Point.END_NOT_REPORTED, stop)))
+                () -> reach(Point.OUTCOME_NOT_RECORDED, stop)))
         .runOnce(1, Duration.ofMinutes(5));
     System.out.println("done");
   }
@@ -183,7 +183,7 @@ final class WorkerProcess implements AutoCloseable {
           tx -> {
             T result = body.run(tx);
             reach(next, stop);
-            next = Point.ORDER_TOLD_BUT_NOT_COMMITTED;
+            next = Point.CALLBACK_NOT_COMMITTED;
             return result;
           });
     }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -36,7 +37,11 @@ final class FaultMatrix {
           Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.STALL, Point.BEFORE_CHECK).with(Change.TENANT_DISABLED),
           Scenario.of(Fault.FREEZE, Point.AFTER_CHECK).with(Change.TENANT_DISABLED),
-          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.TENANT_DISABLED));
+          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.TENANT_DISABLED),
+          Scenario.of(Fault.KILL, Point.BEFORE_CHECK).with(Change.KEY_EXPIRES),
+          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.KEY_EXPIRES),
+          Scenario.of(Fault.KILL, Point.BEFORE_CHECK).with(Change.FAILOVER),
+          Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.FAILOVER));
 
   private FaultMatrix() {}
 
@@ -54,15 +59,17 @@ final class FaultMatrix {
   }
 
   private static String measure(Harness harness) throws IOException {
+    List<Result> kills = Quickstart.runKills(harness, COLUMNS);
     List<Result> cells = new ArrayList<>();
     var runs =
         ROWS.stream()
             .flatMap(row -> Stream.of(row, row.withKeys(true)))
-            .collect(Collectors.partitioningBy(row -> row.fault() == Fault.FREEZE));
+            .collect(
+                Collectors.groupingBy(FaultMatrix::run, LinkedHashMap::new, Collectors.toList()));
     for (List<Scenario> scenarios : runs.values()) {
       cells.addAll(harness.run(scenarios, COLUMNS, 1));
     }
-    List<Result> kills = Quickstart.runKills(harness, COLUMNS);
+
     return table(cells, false)
         + line(
             "the quickstart's " + Quickstart.PAYMENTS + " payments: charged twice / H",
@@ -71,6 +78,14 @@ final class FaultMatrix {
                 .map(t -> t.chargedTwice() + " / " + t.needOperator()))
         + table(cells, true)
         + "\n";
+  }
+
+  /** Groups rows that can share a run. The failover comes last because it affects later jobs. */
+  private static Enum<?> run(Scenario row) {
+    if (row.change().isGlobal()) {
+      return row.change();
+    }
+    return row.fault() == Fault.FREEZE ? Fault.FREEZE : Fault.KILL;
   }
 
   private static String table(List<Result> cells, boolean keys) {

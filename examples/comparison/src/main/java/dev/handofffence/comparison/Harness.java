@@ -55,13 +55,20 @@ final class Harness implements AutoCloseable {
         var replacement = new WorkerProcesses(database.url, provider.url(), SPARE_THREADS)) {
       progress.accept(
           "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
+      boolean failsOver = scenarios.get(0).change() == Change.FAILOVER;
+      if (failsOver) {
+        held.forEach(a -> database.enqueue(a.payment));
+        database.copyToStandby();
+      }
       workers.start(processes);
       progress.accept("running " + all.size() + " payments");
       List<Account> others = all.stream().filter(a -> !held.contains(a)).toList();
       others.forEach(a -> database.enqueue(a.payment));
       awaitEach(others, "first attempt", a -> a.injector.isResumedAttemptFinished());
       awaitEach(others, "final status", this::isSettled);
-      held.forEach(a -> database.enqueue(a.payment));
+      if (!failsOver) {
+        held.forEach(a -> database.enqueue(a.payment));
+      }
       awaitEach(held, "fault point", a -> a.injector.isReached());
       if (held.isEmpty()) {
         workers.shutDown();
@@ -90,7 +97,14 @@ final class Harness implements AutoCloseable {
       throw new IllegalStateException(
           "A lease expired before the fault was injected. Repeat the run with less load.");
     }
-    held.forEach(a -> database.applyChange(a.payment));
+    switch (held.get(0).payment.scenario().change()) {
+      case FAILOVER -> database.failOver();
+      case KEY_EXPIRES -> {
+        database.pass(Duration.ofHours(25));
+        held.forEach(Account::forgetKeys);
+      }
+      default -> held.forEach(a -> database.applyChange(a.payment));
+    }
     progress.accept(
         "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
     replacement.start(1);

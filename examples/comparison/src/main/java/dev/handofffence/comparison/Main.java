@@ -40,7 +40,8 @@ public final class Main {
     System.out.println("Starting a temporary PostgreSQL database ...");
     PostgresServer server;
     try {
-      server = PostgresServer.shared();
+      server =
+          Boolean.getBoolean("matrix") ? PostgresServer.startDurable() : PostgresServer.shared();
     } finally {
       started.complete(true);
     }

@@ -14,9 +14,11 @@ import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -29,6 +31,8 @@ final class PaymentDatabase implements AutoCloseable {
 
   final String url;
   final HikariDataSource pool;
+  private final PostgresServer server;
+  private final DSLContext superuser;
   private final DSLContext db;
   private final WorkQueue queue;
   private final WorkOperator operator;
@@ -36,9 +40,10 @@ final class PaymentDatabase implements AutoCloseable {
 
   PaymentDatabase(PostgresServer server) throws IOException {
     String name = server.createDatabase();
-    DSL.using(server.superuser(name), SQLDialect.POSTGRES)
-        .execute(
-            """
+    this.server = server;
+    superuser = DSL.using(server.superuser(name), SQLDialect.POSTGRES);
+    superuser.execute(
+        """
         DO $$
           BEGIN
             CREATE ROLE %1$s LOGIN PASSWORD '%2$s';
@@ -49,7 +54,7 @@ final class PaymentDatabase implements AutoCloseable {
         ALTER DATABASE %3$s OWNER TO %1$s;
         ALTER DATABASE %3$s SET synchronous_commit = on
         """
-                .formatted(ROLE, PASSWORD, name));
+            .formatted(ROLE, PASSWORD, name));
     url = server.jdbcUrl(name);
     pool = pool(url);
     db = DSL.using(pool, SQLDialect.POSTGRES);
@@ -83,9 +88,34 @@ final class PaymentDatabase implements AutoCloseable {
     }
   }
 
+  void copyToStandby() {
+    server.backUp();
+    pool.getHikariPoolMXBean().softEvictConnections();
+  }
+
+  void failOver() {
+    server.promoteBackup();
+    pool.getHikariPoolMXBean().softEvictConnections();
+  }
+
+  /** Moves every timestamp of the application and of both queues into the past. */
+  void pass(Duration time) {
+    superuser.transaction(
+        tx -> {
+          tx.dsl().execute("SET LOCAL session_replication_role = replica");
+          String updates =
+              """
+              SELECT format('UPDATE %I.%I SET %3$I = %3$I - %4$L::interval', table_schema, table_name, column_name, ?)
+              FROM information_schema.columns JOIN information_schema.tables USING (table_schema, table_name)
+              WHERE table_schema IN ('public', 'durable') AND table_type = 'BASE TABLE' AND udt_name = 'timestamptz'
+              """;
+          tx.dsl().fetch(updates, time.toString()).into(String.class).forEach(tx.dsl()::execute);
+        });
+  }
+
   void applyChange(Payment payment) {
     switch (payment.scenario().change()) {
-      case NONE -> {}
+      case NONE, KEY_EXPIRES, FAILOVER -> {}
       case CUSTOMER_WITHDRAWS ->
           db.execute("UPDATE payment SET authorized = false WHERE id = ?", payment.id());
       case TENANT_DISABLED -> {
@@ -112,6 +142,12 @@ final class PaymentDatabase implements AutoCloseable {
         queue
             .scope(payment.tenant())
             .find(FencedCharge.contractOf(payment.strategy()), payment.key());
+    UUID id = job.orElseThrow().id();
+    if (job.orElseThrow().state().isTerminal()
+        && operator.conflicts().stream()
+            .anyMatch(conflict -> conflict.work().workId().equals(id))) {
+      return Optional.of(Status.NEEDS_OPERATOR);
+    }
     return switch (job.orElseThrow().state()) {
       case SUCCEEDED -> Optional.of(Status.PAID);
       case FAILED, CANCELED -> Optional.of(Status.UNPAID);

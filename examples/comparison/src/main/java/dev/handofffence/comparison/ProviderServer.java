@@ -35,6 +35,10 @@ final class ProviderServer implements AutoCloseable {
       }
     }
 
+    synchronized void forgetKeys() {
+      chargedKeys.replaceAll(key -> "expired");
+    }
+
     synchronized int charges() {
       return chargedKeys.size();
     }

@@ -21,7 +21,10 @@ record Result(Payment payment, int charges, Status status, String decision) {
   /** Formats a cell of the matrix; docs/comparison.md has the legend. */
   String cell() {
     Scenario scenario = payment.scenario();
-    boolean forbidden = scenario.change() != Change.NONE && scenario.point() != Point.AFTER_SEND;
+    boolean forbidden =
+        scenario.change() != Change.NONE
+            && !scenario.change().isGlobal()
+            && scenario.point() != Point.AFTER_SEND;
     boolean misrecorded = status == (charges > 0 ? Status.UNPAID : Status.PAID);
     String text =
         charges + (status == Status.NEEDS_OPERATOR ? " H" : "") + (misrecorded ? " R" : "");

@@ -40,7 +40,16 @@ record Scenario(Fault fault, Point point, Change change, boolean keys) {
   enum Change {
     NONE,
     CUSTOMER_WITHDRAWS,
-    TENANT_DISABLED
+    TENANT_DISABLED,
+    /** No worker runs for 25 hours, and the provider forgets its idempotency keys. */
+    KEY_EXPIRES,
+    /** A standby that has the job but not its first attempt is promoted. */
+    FAILOVER;
+
+    /** Whether the change affects every payment and therefore needs a run of its own. */
+    boolean isGlobal() {
+      return this == KEY_EXPIRES || this == FAILOVER;
+    }
   }
 
   static Scenario of(Fault fault, Point point) {

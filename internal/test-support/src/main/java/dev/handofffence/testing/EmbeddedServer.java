@@ -98,15 +98,30 @@ final class EmbeddedServer implements Server {
     restart("immediate", () -> copy(backup(), data));
   }
 
+  /** Crashes the server, starts the last backup as a standby on the same port and promotes it. */
+  void promoteBackup() {
+    try {
+      Files.writeString(backup().resolve("standby.signal"), "");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    restore();
+    run(control(), "promote");
+  }
+
+  private Path control() {
+    String postgres =
+        ProcessHandle.of(postmasterPid()).orElseThrow().info().command().orElseThrow();
+    return Path.of(postgres).resolveSibling("pg_ctl");
+  }
+
   private Path backup() {
     return data.resolveSibling(data.getFileName() + "-backup");
   }
 
   private void restart(String mode, Runnable whileStopped) {
     // Use the running server's binaries. pg_ctl reuses the previous options.
-    String postgres =
-        ProcessHandle.of(postmasterPid()).orElseThrow().info().command().orElseThrow();
-    Path control = Path.of(postgres).resolveSibling("pg_ctl");
+    Path control = control();
     run(control, "stop", "-m", mode);
     whileStopped.run();
     run(control, "restart", "-l", data.resolve("restart.log").toString());

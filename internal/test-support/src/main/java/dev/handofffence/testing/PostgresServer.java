@@ -414,6 +414,11 @@ public final class PostgresServer implements AutoCloseable {
     embedded().restore();
   }
 
+  /** Fails over to a standby that has received nothing since {@link #backUp}. Embedded only. */
+  public void promoteBackup() {
+    embedded().promoteBackup();
+  }
+
   private EmbeddedServer embedded() {
     if (server instanceof EmbeddedServer embedded) {
       return embedded;
