@@ -52,6 +52,23 @@ public interface WorkOperator {
   List<WorkCount> counts();
 
   /**
+   * Reads the statistics of all contracts. Reads every unfinished job, but no finished job.
+   *
+   * @param period the period to cover
+   * @return the statistics
+   */
+  WorkStatistics statistics(WorkStatistics.Period period);
+
+  /**
+   * Reads the statistics of one contract.
+   *
+   * @param period the period to cover
+   * @param contract the contract name; an unknown name has no attempts or jobs
+   * @return the statistics
+   */
+  WorkStatistics statistics(WorkStatistics.Period period, String contract);
+
+  /**
    * Lists matching jobs.
    *
    * <p>The scan is limited to the newest 20,000 candidates of a single scope, or otherwise 2,000

@@ -18,7 +18,6 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkCount;
@@ -46,9 +45,9 @@ final class CountSql {
   private static final Field<Duration> AGE = ageOfOldest(SINCE).as("age");
   private static final Field<Duration> FAILING_FOR = ageOfOldest(FIRST_FAILURE).as("failing_for");
 
-  static final Statement COUNTS = counts();
+  static final Statement COUNTS = counts(unfinished().unionAll(withoutEffect()));
 
-  static final Script COUNT = Script.of(SearchSql.PREAMBLE, COUNTS);
+  static final Statement UNFINISHED = counts(unfinished());
 
   private CountSql() {}
 
@@ -57,8 +56,8 @@ final class CountSql {
         "({0} - {1})", CONTRACT.LEASE_DURATION.getDataType(), SessionSettings.clock(), min(time));
   }
 
-  private static Statement counts() {
-    Table<?> jobs = unfinished().unionAll(withoutEffect()).asTable("jobs");
+  private static Statement counts(Select<?> source) {
+    Table<?> jobs = source.asTable("jobs");
     return Statement.ofRows(
         select(CONTRACT.NAME, STATE, CODE, NUMBER, AGE, FAILING_FOR)
             .from(SearchSql.GIVEN_SCOPES, lateral(jobs))

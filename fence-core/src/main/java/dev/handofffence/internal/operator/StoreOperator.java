@@ -9,6 +9,7 @@ import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.LookupSql;
@@ -31,6 +32,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.operator.WorkerView;
 import java.time.Duration;
@@ -81,12 +83,36 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
+  public WorkStatistics statistics(WorkStatistics.Period period) {
+    return readStatistics(period, StatisticsSql.ALL);
+  }
+
+  @Override
+  public WorkStatistics statistics(WorkStatistics.Period period, String contract) {
+    return readStatistics(period, Identifiers.check("contract", contract));
+  }
+
+  private WorkStatistics readStatistics(WorkStatistics.Period period, String contract) {
+    Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
+    List<WorkCount> unfinished =
+        counts(CountSql.UNFINISHED).stream()
+            .filter(
+                count -> contract.equals(StatisticsSql.ALL) || contract.equals(count.contract()))
+            .toList();
+    return StatisticsSql.read(query(StatisticsSql.READ, binds), period, unfinished);
+  }
+
+  @Override
   public List<WorkCount> counts() {
+    return counts(CountSql.COUNTS);
+  }
+
+  private List<WorkCount> counts(Statement statement) {
     Map<List<Object>, WorkCount> counts = new LinkedHashMap<>();
     store();
     for (Long[] scopes : scopeKeyBatches(WorkFilter.all())) {
-      query(CountSql.COUNT, new Binds().set(SearchSql.SCOPE_KEYS, scopes))
-          .of(CountSql.COUNTS)
+      query(Script.of(SearchSql.PREAMBLE, statement), new Binds().set(SearchSql.SCOPE_KEYS, scopes))
+          .of(statement)
           .stream()
           .map(CountSql::read)
           .forEach(

@@ -76,6 +76,7 @@ final class DefaultWorker implements Worker {
             config,
             context.leases().server(),
             engine.connections().heartbeat(),
+            engine.rollups(),
             this::isWaitingForJobs,
             this::wake);
     this.reconciling = new ReconciliationLoop(context, this::mayClaim, stop.token());

@@ -31,6 +31,7 @@ final class Engine {
   private final LeaseRenewer renewer;
   private final RunStats stats = new RunStats();
   private final FlowWaits waits = new FlowWaits();
+  private final Rollups rollups;
   private final boolean isBackground;
   private final Consumer<Partition> onCompletion;
   private final Runnable onReady;
@@ -55,6 +56,7 @@ final class Engine {
     this.isBackground = isBackground;
     this.onCompletion = onCompletion;
     this.onReady = onReady;
+    this.rollups = new Rollups(config.store());
     this.connections = new Connections(config);
     this.outcomes = new OutcomeWriter(context.leases(), connections.main(), isBackground);
     this.renewer = new LeaseRenewer(this, context.leases());
@@ -117,6 +119,10 @@ final class Engine {
     return waits;
   }
 
+  Rollups rollups() {
+    return rollups;
+  }
+
   RunStats stats() {
     return stats;
   }
@@ -163,6 +169,7 @@ final class Engine {
     }
     if (attempt.close()) {
       if (next != null) {
+        rollups.add(attempt);
         context.events().ended(attempt, next);
         wakeLoops(attempt, next);
       }

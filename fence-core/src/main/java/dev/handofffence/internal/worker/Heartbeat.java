@@ -35,12 +35,16 @@ final class Heartbeat {
 
   private static final Duration INTEGRITY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
+  /** Shorter than a minute, so that every minute has a sample. */
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(30);
+
   private static final Set<String> BYPASS_ATTRIBUTES = Set.of("SUPERUSER", "BYPASSRLS");
 
   private final StoreIdentity store;
   private final StoreConnection connection;
   private final WorkerSql.Identity self;
   private final WorkerConfig config;
+  private final Rollups rollups;
   private final ServerMonitor server;
   private final BooleanSupplier isWaitingForJobs;
   private final Runnable onWake;
@@ -58,6 +62,8 @@ final class Heartbeat {
   /** When the last heartbeat was sent. Notifications stop once its TTL has elapsed. */
   private long lastHeartbeatAt = System.nanoTime();
 
+  private long nextFlushAt = System.nanoTime();
+  private long nextSampleAt = System.nanoTime();
   private boolean roleChecked;
   private long nextIntegrityCheckAt = System.nanoTime();
 
@@ -71,6 +77,7 @@ final class Heartbeat {
       WorkerConfig config,
       ServerMonitor server,
       StoreConnection connection,
+      Rollups rollups,
       BooleanSupplier isWaitingForJobs,
       Runnable onWake) {
     this.store = config.store();
@@ -83,6 +90,7 @@ final class Heartbeat {
             config.heartbeatInterval(),
             config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
     this.config = config;
+    this.rollups = rollups;
     this.server = server;
     this.isWaitingForJobs = isWaitingForJobs;
     this.onWake = onWake;
@@ -109,6 +117,7 @@ final class Heartbeat {
     }
     if (notify != isNotified || nextHeartbeatAt - System.nanoTime() <= 0) {
       sendHeartbeat(notify);
+      recordStatistics();
     }
     if (!config.useNotifications()) {
       return Math.min(LISTEN_TIMEOUT.toNanos(), nextHeartbeatAt - System.nanoTime());
@@ -142,6 +151,18 @@ final class Heartbeat {
     warnIfPrivileged();
     if (changed) {
       onWake.run(); // jobs enqueued before this heartbeat sent no notification
+    }
+  }
+
+  /** Skips the additional heartbeats that report a change between idle and busy. */
+  private void recordStatistics() {
+    if (nextFlushAt - System.nanoTime() <= 0) {
+      nextFlushAt = nextHeartbeatAt;
+      rollups.flush(connection);
+    }
+    if (nextSampleAt - System.nanoTime() <= 0) {
+      nextSampleAt = System.nanoTime() + SAMPLE_INTERVAL.toNanos();
+      rollups.sampleBacklog(connection);
     }
   }
 
@@ -180,6 +201,7 @@ final class Heartbeat {
               WorkerSql.deregister(c, store, self);
               return true;
             });
+        rollups.flush(connection);
       }
     } catch (SQLException | RuntimeException e) {
       LOG.info("Failed to mark the worker as stopped: {}", Failures.describe(e));

@@ -55,6 +55,7 @@ final class SingleRun {
       scheduler.set(own);
       engine.stats().open().awaitNone();
       registration.close();
+      engine.rollups().flush(engine.connections().main());
       engine.endClaiming();
       engine.stop(STOP_TIMEOUT);
     }

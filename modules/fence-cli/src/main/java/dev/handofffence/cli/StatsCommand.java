@@ -1,23 +1,145 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatistics.Bucket;
+import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatus;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
     name = "stats",
-    description = "Counts jobs that have not succeeded, by contract, state and code.")
+    description = "Shows throughput, the backlog trend, failures by cause and job counts.")
 final class StatsCommand extends StoreCommand {
+
+  private static final int MAX_CAUSES = 100;
+
+  @Option(names = "--day", description = "Covers the last 24 hours instead of the last hour.")
+  boolean coversDay;
+
+  @Option(names = "--contract", paramLabel = "NAME", description = "Covers only this contract.")
+  @Nullable String contract;
 
   @Override
   public Integer call() {
-    Rows rows = Rows.of("contract", "state", "code", "count", "oldest");
-    for (WorkCount count : operator().counts()) {
-      rows.add(count.contract(), count.state(), count.code(), count.count(), count.age());
+    WorkOperator operator = operator();
+    Period period = coversDay ? Period.DAY : Period.HOUR;
+    WorkStatistics statistics =
+        contract == null ? operator.statistics(period) : operator.statistics(period, contract);
+    if (contract != null && !statistics.contracts().contains(contract)) {
+      err()
+          .println(
+              "No such contract. Known contracts: " + String.join(", ", statistics.contracts()));
+      return Exit.NO_MATCH;
     }
-    rows.print(out(), asJson);
-    if (rows.isEmpty()) {
-      err().println("No unfinished, failed or canceled jobs.");
+    Rows causes = causes(statistics);
+    Rows jobs = jobs(operator);
+    Rows calls = failingCalls(operator);
+    if (asJson) {
+      Rows.of("backlog", "earlierBacklog", "trend", "causes", "jobs", "failingCalls", "buckets")
+          .add(
+              statistics.backlog(),
+              statistics.earlierBacklog(),
+              statistics.trend(),
+              causes,
+              jobs,
+              calls,
+              buckets(statistics))
+          .printOne(out(), true);
+    } else {
+      printSummary(statistics);
+      printSection("Failures by cause", causes);
+      printSection("Jobs that have not succeeded", jobs);
+      printSection("Failing callbacks and reconcilers", calls);
+    }
+    if (statistics.errors().size() == MAX_CAUSES) {
+      err().println("Only the first " + MAX_CAUSES + " causes are shown.");
     }
     return Exit.OK;
+  }
+
+  private void printSummary(WorkStatistics statistics) {
+    out()
+        .printf(
+            "Attempts in the last %s: %,d succeeded, %,d with errors, %,d declined%n",
+            coversDay ? "24 hours" : "hour",
+            statistics.total(Bucket::succeeded),
+            statistics.total(Bucket::errors),
+            statistics.total(Bucket::declined));
+    String trend =
+        statistics
+            .trend()
+            .map(
+                direction ->
+                    "%s (%+,d in the last 5 minutes)"
+                        .formatted(
+                            direction.name().toLowerCase(Locale.ROOT),
+                            statistics.backlog() - statistics.earlierBacklog().orElseThrow()))
+            .orElse("no sample in the last 5 minutes");
+    out().printf("Backlog: %,d queued or retrying, %s%n", statistics.backlog(), trend);
+  }
+
+  private void printSection(String title, Rows rows) {
+    if (!rows.isEmpty()) {
+      out().printf("%n%s%n", title);
+      rows.print(out(), false);
+    }
+  }
+
+  private static Rows causes(WorkStatistics statistics) {
+    Rows rows =
+        Rows.of("contract", "kind", "code", "exception", "attempts", "first", "last", "job");
+    for (ErrorGroup group : statistics.errors()) {
+      rows.add(
+          group.contract(),
+          group.declined() ? "declined" : "error",
+          group.code(),
+          group.exceptionClass(),
+          group.attempts(),
+          group.firstAt(),
+          group.lastAt(),
+          group.latestWorkId());
+    }
+    return rows;
+  }
+
+  private Rows jobs(WorkOperator operator) {
+    Rows rows = Rows.of("contract", "state", "code", "count", "oldest");
+    for (WorkCount count : operator.counts()) {
+      if (isSelected(count.contract())) {
+        rows.add(
+            count.contract(),
+            count.status(),
+            count.code(),
+            count.count(),
+            count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age());
+      }
+    }
+    return rows;
+  }
+
+  private Rows failingCalls(WorkOperator operator) {
+    Rows rows = Rows.of("contract", "source", "count");
+    operator.failingCallCounts().stream()
+        .filter(count -> isSelected(count.contract()))
+        .forEach(count -> rows.add(count.contract(), count.source(), count.count()));
+    return rows;
+  }
+
+  private static Rows buckets(WorkStatistics statistics) {
+    Rows rows = Rows.of("start", "succeeded", "errors", "declined", "backlog");
+    for (Bucket each : statistics.buckets()) {
+      rows.add(each.start(), each.succeeded(), each.errors(), each.declined(), each.backlog());
+    }
+    return rows;
+  }
+
+  private boolean isSelected(String name) {
+    return contract == null || contract.equals(name);
   }
 }

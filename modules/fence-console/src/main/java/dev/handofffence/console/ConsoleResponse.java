@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -51,6 +52,13 @@ public final class ConsoleResponse {
   /** {@return the response body, which is not copied} */
   public byte[] body() {
     return body;
+  }
+
+  /** Returns a copy that the browser reloads after a delay. */
+  ConsoleResponse refreshingAfter(Duration delay) {
+    Map<String, String> all = new LinkedHashMap<>(headers);
+    all.put("Refresh", String.valueOf(delay.toSeconds()));
+    return new ConsoleResponse(status, all, body);
   }
 
   static ConsoleResponse page(int status, Html page) {

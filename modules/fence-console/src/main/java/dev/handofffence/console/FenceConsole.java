@@ -119,7 +119,8 @@ public final class FenceConsole {
       return new WorkPage(context).show();
     }
     return switch (path) {
-      case "", "/", "/attention" -> new NeedsAttentionPage(context).show();
+      case "", "/" -> new OverviewPage(context).show();
+      case "/attention" -> new NeedsAttentionPage(context).show();
       case "/work" -> new SearchPage(context).show();
       case "/calls" -> new FailingCallsPage(context).show();
       case "/providers" -> new ProvidersPage(context).show();

@@ -10,6 +10,7 @@ final class Layout {
 
   private static final List<Tab> TABS =
       List.of(
+          new Tab("/", "Overview"),
           new Tab("/attention", "Needs attention"),
           new Tab("/work", "Jobs"),
           new Tab("/contracts", "Contracts"),

@@ -138,6 +138,8 @@ final class StoreTimeSql {
     for (String table : List.of("pause", "provider_state", "provider_contract", "provider")) {
       tx.execute("delete from durable." + table);
     }
+    tx.execute("delete from durable.attempt_rollup");
+    tx.execute("delete from durable.backlog_sample");
     tx.execute("delete from durable.dispatch");
     tx.execute(
         "delete from durable.completion_event"); // includes rows created by the previous delete

@@ -1,0 +1,88 @@
+package dev.handofffence.internal.worker;
+
+import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.worker.RollupSql.Cause;
+import dev.handofffence.internal.worker.RollupSql.Count;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts attempts in memory until they are flushed. A failed write is logged and not repeated,
+ * because it may have committed. Thread-safe.
+ */
+final class Rollups {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Rollups.class);
+
+  /** Bounds the memory and the size of a flush if codes contain IDs. */
+  private static final int MAX_CAUSES = 200;
+
+  private final StoreIdentity store;
+  private final Map<Cause, Count> counts = new HashMap<>();
+
+  Rollups(StoreIdentity store) {
+    this.store = store;
+  }
+
+  void add(Attempt attempt) {
+    switch (attempt.outcome().exit()) {
+      case SUCCEEDED, PENDING ->
+          count(new Cause(attempt.terms().name(), "succeeded", "", ""), attempt);
+      case NO_EFFECT, REJECTED -> countFailure("declined", attempt);
+      case RETRY, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE -> countFailure("error", attempt);
+      case CLAIM_RELEASED, POSTPONED, SNOOZED, LOST, EXPIRED -> {}
+    }
+  }
+
+  private synchronized void countFailure(String kind, Attempt attempt) {
+    String contract = attempt.terms().name();
+    Cause cause =
+        new Cause(
+            contract,
+            kind,
+            Objects.requireNonNullElse(attempt.code(), "unspecified"),
+            attempt.error().map(ApplicationError::exceptionClass).orElse(""));
+    boolean fits = counts.size() < MAX_CAUSES || counts.containsKey(cause);
+    count(fits ? cause : new Cause(contract, kind, "(other)", ""), attempt);
+  }
+
+  private synchronized void count(Cause cause, Attempt attempt) {
+    long now = System.nanoTime();
+    counts.merge(cause, new Count(cause, 1, now, now, attempt.workId()), Count::plus);
+  }
+
+  private synchronized List<Count> drain() {
+    List<Count> drained = List.copyOf(counts.values());
+    counts.clear();
+    return drained;
+  }
+
+  /** Writes the counts, if there are any. Never opens a connection. */
+  void flush(StoreConnection connection) {
+    List<Count> drained = connection.isOpen() ? drain() : List.of();
+    if (!drained.isEmpty()) {
+      send(connection, RollupSql.recordAttempts(store, drained));
+    }
+  }
+
+  void sampleBacklog(StoreConnection connection) {
+    send(connection, RollupSql.sampleBacklog(store));
+  }
+
+  private static void send(StoreConnection connection, RoundTrip write) {
+    try {
+      connection.inOneRoundTrip(c -> write.send(c, null));
+    } catch (SQLException | RuntimeException e) {
+      LOG.info("Failed to record statistics: {}", Failures.describe(e));
+    }
+  }
+}

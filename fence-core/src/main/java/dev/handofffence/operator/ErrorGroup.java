@@ -1,0 +1,31 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The failed attempts of a contract with the same cause. Contains no exception messages.
+ *
+ * @param contract the contract name
+ * @param code the exit code; {@code (other)} combines the causes beyond 50 per contract and time
+ *     bucket
+ * @param exceptionClass the class of the exception, if there was one
+ * @param declined whether the executor reported a rejection or a permanent failure, as opposed to a
+ *     retryable or ambiguous error
+ * @param attempts the number of attempts in the period
+ * @param firstAt the first occurrence; precedes the period if the cause has recurred since then
+ *     without a 15-minute gap
+ * @param lastAt the last occurrence
+ * @param latestWorkId a recently affected job, for {@link WorkOperator#errors}; it may have been
+ *     removed
+ */
+public record ErrorGroup(
+    String contract,
+    String code,
+    Optional<String> exceptionClass,
+    boolean declined,
+    long attempts,
+    Instant firstAt,
+    Instant lastAt,
+    UUID latestWorkId) {}

@@ -1,0 +1,103 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * Recent throughput, failures and backlog in all scopes. Times are by the database clock.
+ *
+ * <p>Workers report attempts with their heartbeat, so the numbers lag by one heartbeat interval,
+ * and a crashed worker's last attempts are missing. Use them for monitoring, not for accounting.
+ *
+ * @param readAt when the statistics were read
+ * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
+ * @param errors at most 100 causes: errors before declines, then those of the last five minutes,
+ *     then the most frequent
+ * @param unfinished the current counts of unfinished jobs, largest first
+ * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker took
+ *     one
+ * @param contracts the names of all stored contracts, sorted
+ */
+public record WorkStatistics(
+    Instant readAt,
+    List<Bucket> buckets,
+    List<ErrorGroup> errors,
+    List<WorkCount> unfinished,
+    Optional<Long> earlierBacklog,
+    List<String> contracts) {
+
+  /** Copies the lists. */
+  public WorkStatistics {
+    buckets = List.copyOf(buckets);
+    errors = List.copyOf(errors);
+    unfinished = List.copyOf(unfinished);
+    contracts = List.copyOf(contracts);
+  }
+
+  /** The period that statistics cover. */
+  public enum Period {
+    /** The last hour, in 60 buckets of one minute. */
+    HOUR,
+    /** The last 24 hours, in 48 buckets of 30 minutes. */
+    DAY
+  }
+
+  /** The direction of the backlog in the last five minutes. */
+  public enum Trend {
+    /** There are more jobs than before. */
+    GROWING,
+    /** There are as many jobs as before. */
+    STEADY,
+    /** There are fewer jobs than before. */
+    SHRINKING
+  }
+
+  /**
+   * The attempts and the backlog of a time interval. Snoozed attempts are not counted.
+   *
+   * @param start the start of the interval
+   * @param succeeded attempts that succeeded, or that the provider accepted with a pending outcome
+   * @param errors attempts with a retryable, throttled or ambiguous outcome
+   * @param declined attempts that were rejected or failed permanently without an effect
+   * @param backlog the largest sample of queued and retrying jobs; empty if no worker took one
+   */
+  public record Bucket(
+      Instant start, long succeeded, long errors, long declined, Optional<Long> backlog) {}
+
+  /** {@return the current number of queued and retrying jobs} */
+  public long backlog() {
+    return count(WorkStatus.QUEUED) + count(WorkStatus.RETRYING);
+  }
+
+  /** {@return the direction from {@link #earlierBacklog} to {@link #backlog}, if known} */
+  public Optional<Trend> trend() {
+    long now = backlog();
+    return earlierBacklog.map(
+        earlier -> now == earlier ? Trend.STEADY : now > earlier ? Trend.GROWING : Trend.SHRINKING);
+  }
+
+  /**
+   * Counts unfinished jobs.
+   *
+   * @param status the status of the jobs
+   * @return the current number; 0 for a final status
+   */
+  public long count(WorkStatus status) {
+    return unfinished.stream()
+        .filter(each -> each.status() == status)
+        .mapToLong(WorkCount::count)
+        .sum();
+  }
+
+  /**
+   * Sums a value over the period.
+   *
+   * @param value for example {@code Bucket::succeeded}
+   * @return the sum of all buckets
+   */
+  public long total(ToLongFunction<Bucket> value) {
+    return buckets.stream().mapToLong(value).sum();
+  }
+}

@@ -1,0 +1,184 @@
+package dev.handofffence.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.WorkStatistics.Bucket;
+import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatistics.Trend;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class StatisticsTest {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final WorkExit<String> OK = WorkExit.succeeded("receipt");
+  private static final WorkExit<String> OUTAGE = WorkExit.retryBeforeEffect("http_503");
+
+  private final Store store = new Store();
+  private final WorkOperator operator = store.operator();
+  private final WorkContract<String, String> contract = newContract();
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @Test
+  void attempts_areGroupedByCauseWithErrorsFirst() {
+    run(4, OK);
+    run(3, WorkExit.rejected("card_declined"));
+    run(2, OUTAGE);
+    run(1, WorkExit.snooze("later", Duration.ofDays(1)));
+    WorkContract<String, String> other = newContract();
+    UUID failing = store.enqueue(other);
+    store
+        .worker(
+            other,
+            work -> {
+              throw new IllegalStateException("secret");
+            })
+        .runOnce(1, TIMEOUT);
+
+    for (Period period : Period.values()) {
+      WorkStatistics all = operator.statistics(period);
+      assertThat(all.buckets()).hasSize(period == Period.HOUR ? 60 : 48);
+      assertThat(all.total(Bucket::succeeded)).isEqualTo(4);
+      assertThat(all.total(Bucket::errors)).isEqualTo(3);
+      assertThat(all.total(Bucket::declined)).isEqualTo(3);
+      assertThat(all.errors())
+          .extracting(ErrorGroup::declined, ErrorGroup::attempts)
+          .containsExactly(tuple(false, 2L), tuple(false, 1L), tuple(true, 3L));
+      assertThat(all.toString()).doesNotContain("secret");
+
+      WorkStatistics one = operator.statistics(period, other.name());
+      assertThat(one.backlog()).isEqualTo(1);
+      assertThat(one.errors())
+          .extracting(ErrorGroup::exceptionClass, ErrorGroup::latestWorkId)
+          .containsExactly(tuple(Optional.of("java.lang.IllegalStateException"), failing));
+    }
+  }
+
+  @Test
+  void outageLongerThanThePeriod_keepsItsFirstOccurrence() {
+    for (int i = 0; i < 7; i++) {
+      run(1, OUTAGE);
+      pass(10);
+    }
+    run(1, OUTAGE);
+    WorkStatistics hour = operator.statistics(Period.HOUR);
+    assertThat(hour.errors().get(0).firstAt())
+        .isBefore(hour.readAt().minus(Duration.ofMinutes(70)));
+
+    pass(25 * 60);
+    assertThat(operator.statistics(Period.DAY).errors()).isEmpty();
+    run(1, OUTAGE);
+    assertThat(operator.statistics(Period.DAY).errors().get(0).firstAt()).isAfter(hour.readAt());
+    assertThat(number("SELECT count(*) FROM durable.attempt_rollup")).isEqualTo(2);
+  }
+
+  @Test
+  void worker_samplesTheBacklogAndReportsWithItsHeartbeat() {
+    WorkContract<String, String> waiting = newContract();
+    WorkRows.of(store.database, waiting).write(3);
+    store
+        .queue()
+        .enqueueAndCommit(Store.request(waiting).runAt(Instant.now().plus(Duration.ofDays(1))));
+    assertThat(operator.statistics(Period.HOUR).trend()).isEmpty();
+
+    Worker worker = store.worker(contract, work -> OK).start();
+    try (worker) {
+      store.enqueue(contract);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> operator.statistics(Period.HOUR).total(Bucket::succeeded) == 1);
+      UUID last = store.enqueue(contract);
+      await().atMost(TIMEOUT).until(() -> !store.isDispatched(last));
+    }
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> operator.statistics(Period.HOUR).total(Bucket::succeeded) == 2);
+
+    assertThat(operator.statistics(Period.DAY, waiting.name()).buckets())
+        .extracting(Bucket::backlog)
+        .startsWith(Optional.empty())
+        .contains(Optional.of(3L));
+    assertThat(operator.statistics(Period.HOUR, waiting.name()).trend()).contains(Trend.STEADY);
+    store.enqueue(waiting);
+    assertThat(operator.statistics(Period.HOUR, waiting.name()).trend()).contains(Trend.GROWING);
+    store.worker(waiting, work -> OK).runOnce(2, TIMEOUT);
+    assertThat(operator.statistics(Period.HOUR, waiting.name()).trend()).contains(Trend.SHRINKING);
+  }
+
+  @Test
+  void writes_doNotGrowWithTheNumberOfJobs() {
+    store.database.execute(
+        """
+        CREATE SEQUENCE public.writes;
+        GRANT USAGE ON SEQUENCE public.writes TO PUBLIC;
+        ALTER TABLE durable.attempt_rollup ADD CHECK (nextval('public.writes') > 0)
+        """);
+    run(100, OK);
+
+    assertThat(operator.statistics(Period.HOUR).total(Bucket::succeeded)).isEqualTo(100);
+    assertThat(number("SELECT last_value FROM public.writes"))
+        .as("one per resolution")
+        .isEqualTo(2);
+  }
+
+  @Test
+  void uniqueCodes_areCombined() {
+    WorkRows.of(store.database, contract).write(210);
+    store
+        .worker(contract, work -> WorkExit.rejected(UUID.randomUUID().toString()))
+        .runOnce(210, TIMEOUT);
+
+    WorkStatistics hour = operator.statistics(Period.HOUR);
+    assertThat(hour.total(Bucket::declined)).isEqualTo(210);
+    assertThat(hour.errors()).hasSizeLessThanOrEqualTo(51);
+    assertThat(hour.errors().get(0).code()).isEqualTo("(other)");
+  }
+
+  @Test
+  void failedWrite_doesNotAffectJobs() {
+    store.database.execute("ALTER TABLE durable.attempt_rollup ADD CHECK (false)");
+    run(1, OK);
+
+    assertThat(operator.counts()).isEmpty();
+  }
+
+  private static WorkContract<String, String> newContract() {
+    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+  }
+
+  private void run(int jobs, WorkExit<String> exit) {
+    WorkRows.of(store.database, contract).write(jobs);
+    assertThat(store.worker(contract, work -> exit).runOnce(jobs, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  private long number(String query) {
+    return Long.parseLong(store.database.queryValue(query));
+  }
+
+  private void pass(int minutes) {
+    store.database.execute(
+        """
+        WITH old AS (DELETE FROM durable.attempt_rollup RETURNING *)
+        INSERT INTO durable.attempt_rollup
+        SELECT bucket - t, first_at - t, last_at - t, attempts, minutes, latest_work_id, contract_name, kind, code, exception_class
+        FROM old, (SELECT interval '%d minutes') AS passed (t) ORDER BY 1
+        """
+            .formatted(minutes));
+  }
+}

@@ -1,0 +1,68 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class StatsCommandTest {
+
+  private final Shell shell = new Shell();
+
+  private record Charge(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String> {
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.payload().equals("order-1")
+          ? WorkExit.retryBeforeEffect("http_503")
+          : WorkExit.rejected("card_declined");
+    }
+  }
+
+  @AfterEach
+  void close() {
+    shell.close();
+  }
+
+  @Test
+  void stats_showsTheTrendAndListsErrorsBeforeDeclines() throws SQLException {
+    shell.init();
+    DataSource database = PostgresServer.shared().superuser(shell.database);
+    WorkQueue queue = WorkQueue.of(database);
+    WorkContract<String, String> contract =
+        WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    for (String key : List.of("order-1", "order-2", "order-3")) {
+      queue.enqueueAndCommit(contract.request(key, key));
+    }
+    try (Connection connection = database.getConnection()) {
+      DSL.using(connection).execute("SELECT durable.sample_backlog()");
+    }
+    Worker.builder(queue).register(new Charge(contract)).runOnce(3, Duration.ofMinutes(5));
+
+    assertThat(shell.fence("stats").out())
+        .containsSubsequence(
+            "1 with errors, 2 declined",
+            "1 queued or retrying, shrinking (-2",
+            "FIRST",
+            "http_503",
+            "card_declined",
+            "Jobs that");
+    assertThat(shell.fence("stats", "--day", "--contract", "charge-card", "--json").out())
+        .contains("\"causes\"", "\"buckets\"", "SHRINKING");
+    assertThat(shell.fence("stats", "--contract", "typo").exit()).isEqualTo(Exit.NO_MATCH);
+  }
+}

@@ -1,0 +1,108 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkerView;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The conditions that the overview reports above its charts, most urgent first. */
+final class OverviewAlerts {
+
+  private static final int MAX_OUTAGES = 3;
+
+  private final PageContext context;
+  private final List<Html> alerts = new ArrayList<>();
+
+  private OverviewAlerts(PageContext context) {
+    this.context = context;
+  }
+
+  static List<Html> of(PageContext context, WorkStatistics statistics) {
+    OverviewAlerts found = new OverviewAlerts(context);
+    found.addStoreProblems(statistics);
+    found.addOutages(statistics);
+    found.addDelays();
+    return found.alerts;
+  }
+
+  private void addStoreProblems(WorkStatistics statistics) {
+    WorkOperator operator = context.operator();
+    if (!operator.conflicts().isEmpty()) {
+      add(
+          "bad",
+          "A provider reported an outcome that contradicts a job's record.",
+          "/attention",
+          "Review conflicts");
+    }
+    if (operator.failovers().stream()
+        .anyMatch(each -> !each.lossless() && each.acknowledgedAt().isEmpty())) {
+      add(
+          "bad",
+          "A database failover or restore may have lost data.",
+          "/attention",
+          "Review the failover");
+    }
+    if (statistics.backlog() > 0
+        && operator.workers().stream().noneMatch(OverviewAlerts::isActive)) {
+      add("bad", "Jobs are waiting, but no worker is active.", "/workers", "Show workers");
+    }
+  }
+
+  private static boolean isActive(WorkerView worker) {
+    return !worker.isLost() && worker.stoppedAt().isEmpty() && worker.drainRequestedAt().isEmpty();
+  }
+
+  private void addOutages(WorkStatistics statistics) {
+    statistics.unfinished().stream()
+        .filter(count -> count.status() == WorkStatus.RETRYING && count.code().isPresent())
+        .limit(MAX_OUTAGES)
+        .forEach(
+            count ->
+                add(
+                    "bad",
+                    Html.of(
+                        "<b>{}</b>: {} retrying after <b>{}</b>, failing for {}.",
+                        count.contract(),
+                        Labels.count(count.count(), "job is", "jobs are"),
+                        count.code(),
+                        Labels.duration(count.failingFor())),
+                    OverviewPage.jobs(count.contract(), WorkStatus.RETRYING)
+                        + OverviewPage.parameter("code", count.code().orElseThrow()),
+                    "Show jobs"));
+  }
+
+  private void addDelays() {
+    long calls =
+        context.operator().failingCallCounts().stream().mapToLong(FailingCall.Count::count).sum();
+    if (calls > 0) {
+      add(
+          "caution",
+          "A completion callback or reconciler is failing for "
+              + Labels.count(calls, "job", "jobs")
+              + ".",
+          "/calls",
+          "Show failing calls");
+    }
+    int pauses = context.operator().pauses().size();
+    if (pauses > 0) {
+      add(
+          "caution",
+          Labels.count(pauses, "pause is", "pauses are") + " in effect.",
+          "/providers",
+          "Show pauses");
+    }
+  }
+
+  private void add(String kind, Object text, String path, String action) {
+    alerts.add(
+        Html.of(
+            "<p class=\"notice {}\">{} <a href=\"{}\">{}</a></p>\n",
+            kind,
+            text,
+            context.path(path),
+            action));
+  }
+}

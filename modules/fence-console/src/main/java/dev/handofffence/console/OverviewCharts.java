@@ -1,0 +1,89 @@
+package dev.handofffence.console;
+
+import dev.handofffence.console.Chart.Series;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatistics.Bucket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The charts of the overview, and their values as a table. */
+record OverviewCharts(WorkStatistics statistics) {
+
+  private static final Series SUCCEEDED = Series.of("Succeeded", "bar-good", Bucket::succeeded);
+  private static final Series ERRORS = Series.of("Errors", "bar-bad", Bucket::errors);
+  private static final Series DECLINED = Series.of("Declined", "bar-plain", Bucket::declined);
+  private static final Series BACKLOG =
+      new Series("Queued or retrying", "bar-run", Bucket::backlog);
+
+  Html render() {
+    List<Bucket> buckets = statistics.buckets();
+    long minutes = Duration.between(buckets.get(0).start(), buckets.get(1).start()).toMinutes();
+    String unit = "Attempts per " + (minutes == 1 ? "minute" : minutes + " minutes");
+    long errors = statistics.total(Bucket::errors);
+    return Html.of(
+        "<div class=\"charts\">{}{}{}</div>\n",
+        card("Throughput", statistics.total(Bucket::succeeded), "succeeded", unit, SUCCEEDED),
+        card(
+            "Failures",
+            errors,
+            (errors == 1 ? "error, " : "errors, ")
+                + Labels.count(statistics.total(Bucket::declined))
+                + " declined",
+            unit,
+            ERRORS,
+            DECLINED),
+        card(
+            "Backlog",
+            statistics.backlog(),
+            "waiting now",
+            Html.of("<span id=\"backlog-trend\">{}</span>", trend()),
+            BACKLOG));
+  }
+
+  Html table() {
+    List<Series> all = List.of(SUCCEEDED, ERRORS, DECLINED, BACKLOG);
+    List<String> columns =
+        Stream.concat(Stream.of("Time (UTC)"), all.stream().map(Series::name)).toList();
+    List<List<Object>> rows = new ArrayList<>();
+    for (Bucket bucket : statistics.buckets()) {
+      List<Object> row = new ArrayList<>(List.of(Chart.TIME.format(bucket.start())));
+      all.forEach(series -> row.add(series.text(bucket)));
+      rows.add(0, row);
+    }
+    return Html.of(
+        "<details class=\"chart-data\"><summary>Chart data</summary>{}</details>\n",
+        Layout.table("Chart data", columns, rows));
+  }
+
+  private Html trend() {
+    return statistics
+        .trend()
+        .map(
+            trend ->
+                Html.of(
+                    "<b class=\"{}\">{}</b>: {} in the last 5 minutes",
+                    Labels.lower(trend),
+                    Labels.capitalized(trend),
+                    change()))
+        .orElse(Html.of("No sample in the last 5 minutes"));
+  }
+
+  private String change() {
+    long change = statistics.backlog() - statistics.earlierBacklog().orElseThrow();
+    return change == 0
+        ? "no change"
+        : (change > 0 ? "up " : "down ") + Labels.count(Math.abs(change));
+  }
+
+  private Html card(String title, long number, String label, Object note, Series... series) {
+    return Html.of(
+        "<section><h2>{}</h2><p class=\"figure\"><b>{}</b> {}</p><p>{}</p>{}</section>\n",
+        title,
+        Labels.count(number),
+        label,
+        note,
+        new Chart(statistics.buckets(), List.of(series)).render(title));
+  }
+}

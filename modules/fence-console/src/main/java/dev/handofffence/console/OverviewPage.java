@@ -1,0 +1,165 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.ErrorGroup;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatus;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/** Shows what is failing, since when, and whether the backlog is shrinking. */
+final class OverviewPage {
+
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
+  private static final int MAX_CAUSES = 100;
+  private static final List<WorkStatus> STATUSES =
+      List.of(
+          WorkStatus.SCHEDULED,
+          WorkStatus.QUEUED,
+          WorkStatus.RUNNING,
+          WorkStatus.RETRYING,
+          WorkStatus.PENDING,
+          WorkStatus.NEEDS_ATTENTION);
+
+  private final PageContext context;
+  private final String contract;
+  private final Period period;
+  private final boolean refreshes;
+
+  OverviewPage(PageContext context) {
+    ConsoleRequest request = context.request();
+    this.context = context;
+    this.contract = request.parameter("contract").orElse("");
+    this.period = request.parameter("period").orElse("").equals("day") ? Period.DAY : Period.HOUR;
+    this.refreshes = !request.parameter("refresh").orElse("").equals("off");
+  }
+
+  ConsoleResponse show() {
+    WorkStatistics statistics =
+        contract.isEmpty()
+            ? context.operator().statistics(period)
+            : context.operator().statistics(period, contract);
+    if (!contract.isEmpty() && !statistics.contracts().contains(contract)) {
+      return Messages.of(context.request(), 404, "Contract not found.");
+    }
+    OverviewCharts charts = new OverviewCharts(statistics);
+    ConsoleResponse page =
+        context.page(
+            "/",
+            "Overview",
+            Html.of(
+                "<div class=\"overview\">{}{}<ul class=\"tiles\">{}</ul>{}{}{}</div>",
+                controls(statistics),
+                OverviewAlerts.of(context, statistics),
+                STATUSES.stream().map(status -> tile(status, statistics.count(status))).toList(),
+                charts.render(),
+                causes(statistics),
+                charts.table()));
+    return refreshes ? page.refreshingAfter(REFRESH_INTERVAL) : page;
+  }
+
+  /** Returns the path of a job list. An empty contract name selects all contracts. */
+  static String jobs(String contract, WorkStatus status) {
+    return "/work?state=" + Labels.lower(status) + parameter("contract", contract);
+  }
+
+  static String parameter(String name, String value) {
+    return value.isEmpty()
+        ? ""
+        : "&" + name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
+  }
+
+  private String url(Period shown, String name, boolean refresh) {
+    return context.path(
+        "/?period="
+            + Labels.lower(shown)
+            + parameter("contract", name)
+            + (refresh ? "" : "&refresh=off"));
+  }
+
+  private Html controls(WorkStatistics statistics) {
+    return Html.of(
+        """
+        <div class="controls">
+        <p>Updated {} UTC · <a href="{}">Turn {} auto-refresh</a></p>
+        <nav aria-label="Period">{}{}</nav>
+        <form method="get" action="{}">{}
+        <select name="contract" aria-label="Contract"><option value="">All contracts</option>{}</select>
+        <button>Show</button></form>
+        </div>
+        """,
+        Chart.TIME.format(statistics.readAt()),
+        url(period, contract, !refreshes),
+        refreshes ? "off" : "on",
+        periodLink(Period.HOUR, "Last hour"),
+        periodLink(Period.DAY, "Last 24 hours"),
+        context.path("/"),
+        Html.hidden(Map.of("period", Labels.lower(period), "refresh", refreshes ? "on" : "off")),
+        statistics.contracts().stream()
+            .map(
+                name ->
+                    Html.of(
+                        "<option{}>{}</option>", name.equals(contract) ? " selected" : "", name))
+            .toList());
+  }
+
+  private Html periodLink(Period target, String label) {
+    return Html.of(
+        "<a href=\"{}\"{}>{}</a>",
+        url(target, contract, refreshes),
+        target == period ? Html.of(" aria-current=\"true\"") : Html.EMPTY,
+        label);
+  }
+
+  private Html tile(WorkStatus status, long count) {
+    return Html.of(
+        "<li><a class=\"{}\" href=\"{}\"><b>{}</b> {}</a></li>\n",
+        count > 0 && status == WorkStatus.NEEDS_ATTENTION ? "caution" : "",
+        context.path(jobs(contract, status)),
+        Labels.count(count),
+        Labels.capitalized(status).replace('_', ' '));
+  }
+
+  private Html causes(WorkStatistics statistics) {
+    List<ErrorGroup> groups = statistics.errors();
+    return Html.of(
+        "<section id=\"causes\"><h2>Failures by cause</h2>{}{}</section>\n",
+        groups.isEmpty()
+            ? Html.of("<p>No attempt failed in this period.</p>")
+            : Layout.table(
+                "Failures by cause",
+                List.of("Cause", "Contract", "Attempts", "First seen", "Last seen", "Details"),
+                groups.stream().map(group -> row(group, statistics.readAt())).toList()),
+        groups.size() < MAX_CAUSES
+            ? Html.EMPTY
+            : Html.of("<p>Only the first {} causes are shown.</p>", MAX_CAUSES));
+  }
+
+  private List<Object> row(ErrorGroup group, Instant now) {
+    return List.of(
+        Html.of(
+            "{} {}{}",
+            group.declined() ? Labels.pill("plain", "declined") : Labels.pill("failed", "error"),
+            group.code(),
+            group.exceptionClass().map(name -> Html.of("<small>{}</small>", name))),
+        Html.of(
+            "<a href=\"{}\">{}</a>", url(period, group.contract(), refreshes), group.contract()),
+        Labels.count(group.attempts()),
+        ago(group.firstAt(), now),
+        ago(group.lastAt(), now),
+        Html.of(
+            "<a href=\"{}\">Latest job</a>", context.path(WorkPage.PATH + group.latestWorkId())));
+  }
+
+  private static Html ago(Instant time, Instant now) {
+    return Html.of(
+        "{} ago<small><time datetime=\"{}\">{} UTC</time></small>",
+        Labels.duration(time.isAfter(now) ? Duration.ZERO : Duration.between(time, now)),
+        time,
+        Chart.TIME.format(time));
+  }
+}

@@ -1,0 +1,106 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Page;
+import dev.handofffence.WorkExit;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class OverviewPageTest {
+
+  private final ConsoleFixture fixture = new ConsoleFixture();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  @Test
+  void outage_isShownWithItsAgeAboveDeclines() {
+    startOutage();
+
+    assertThat(fixture.get("vera", "/").body())
+        .containsSubsequence(
+            "no worker is active",
+            "http_503",
+            "failing for 3 h",
+            "Growing",
+            "Failures by cause",
+            "http_503",
+            "card_declined")
+        .doesNotContain("<script", "style=");
+  }
+
+  @Test
+  void autoRefresh_canBeTurnedOff() {
+    assertThat(fixture.get("vera", "/").headers().firstValue("Refresh")).contains("30");
+    assertThat(fixture.get("vera", "/?refresh=off").headers().firstValue("Refresh")).isEmpty();
+  }
+
+  @Test
+  void unknownContract_isReported() {
+    assertThat(fixture.get("vera", "/?contract=typo").statusCode()).isEqualTo(404);
+    assertThat(fixture.get("vera", "/?contract=%00").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  @Tag("slow")
+  void bufferReads_doNotGrowWithFinishedJobs() {
+    startOutage();
+    long few = buffers();
+    fixture.writeSucceeded(20_000);
+    fixture.sql(
+        """
+        SET session_replication_role = replica;
+        UPDATE durable.work SET final_state = 'failed', finished_at = now(), code = 'card_declined'
+        WHERE idempotency_key ~ '^finished-.*[0-4]$'
+        """);
+
+    assertThat(buffers()).as("deeper indexes add a few reads").isBetween(1L, few + 20);
+  }
+
+  @Test
+  @Tag("slow")
+  void controls_keepEachOthersSettingsAndAreAccessible() {
+    startOutage();
+    try (Chromium chromium = Chromium.start()) {
+      Page page =
+          chromium
+              .open(
+                  new Browser.NewContextOptions()
+                      .setExtraHTTPHeaders(Map.of("X-User", "vera"))
+                      .setBypassCSP(true))
+              .newPage();
+      page.navigate(fixture.url("/"));
+      page.getByText("Turn off auto-refresh").press("Enter");
+      page.getByText("Turn on auto-refresh").waitFor();
+      page.getByText("Last 24 hours").click();
+      page.waitForURL(url -> url.contains("period=day"));
+      page.locator("select").selectOption("charge-card");
+      page.locator(".controls button").click();
+      page.waitForURL(url -> url.contains("contract=charge-card"));
+
+      assertThat(page.url()).contains("period=day", "refresh=off");
+      PageChecks.at(page, "overview");
+    }
+  }
+
+  private long buffers() {
+    long before = fixture.buffers();
+    assertThat(fixture.get("olga", "/").statusCode()).isEqualTo(200);
+    return fixture.buffers() - before;
+  }
+
+  private void startOutage() {
+    fixture.failed("order-1");
+    fixture.failed("order-failed");
+    fixture.sql("SELECT durable.sample_backlog()");
+    fixture.run("order-3", "a note", WorkExit.retryBeforeEffect("http_503"));
+    fixture.advanceTime(Duration.ofHours(3));
+  }
+}
