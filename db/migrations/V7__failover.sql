@@ -118,6 +118,7 @@ $$;
 
 -- Marks the jobs that could have run as ambiguous, and suspends the ready ones that are not safe to repeat. Leases stay
 -- valid. Revisions skip ahead, so that a command based on a lost revision is refused.
+-- A lost retry command can have ended a retry delay at any time after the last attempt. not_before preserves that delay.
 CREATE FUNCTION durable.mark_ambiguous(id integer, detected timestamptz, leased_only boolean) RETURNS bigint
     LANGUAGE sql
     SET search_path = pg_catalog, pg_temp
@@ -128,7 +129,9 @@ WITH marked AS (
         SET ambiguous = true,
             failover_id = CASE WHEN d.ambiguous THEN d.failover_id ELSE id END,
             revision = d.revision + 1000,
-            repeat_until = least(d.repeat_until, coalesce(d.leased_at, d.due_at) + c.idempotency_window - c.attempt_timeout),
+            repeat_until = least(d.repeat_until, c.idempotency_window - c.attempt_timeout + coalesce(d.leased_at, least(d.due_at,
+                (SELECT max(p.settled_at) FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id)))),
+            not_before = CASE WHEN d.state = 'ready' AND d.due_at > detected THEN d.due_at ELSE d.not_before END,
             state = CASE WHEN d.state = 'ready' AND c.unsafe_reason IS NOT NULL THEN 'suspended' ELSE d.state END,
             reason = CASE WHEN d.state = 'ready' THEN c.unsafe_reason ELSE d.reason END,
             due_at = CASE WHEN d.state = 'ready' AND c.unsafe_reason IS NOT NULL THEN detected ELSE d.due_at END,
@@ -143,7 +146,8 @@ WITH marked AS (
                          WHEN 'manual_resolution' THEN 'manual_resolution' END::durable.suspend_reason AS unsafe_reason
               FROM durable.contract) c
         WHERE c.contract_key = d.contract_key
-            AND (d.state = 'leased' OR NOT leased_only AND greatest(d.due_at, d.not_before) <= detected)
+            AND (d.state = 'leased' OR NOT leased_only AND (greatest(d.due_at, d.not_before) <= detected
+                OR d.lease_generation > 0 AND d.reason IS DISTINCT FROM 'awaiting_outcome'))
             AND d.reason IS DISTINCT FROM 'scope_disabled'
         RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code),
      recorded AS (

@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.FailoverView;
@@ -20,6 +22,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -94,6 +97,38 @@ class FailoverRecoveryTest {
     }
 
     assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
+  }
+
+  @Test
+  void idleRun_detectsTheFailover() {
+    failOver();
+    merchant.run();
+
+    assertThat(operator.failovers()).hasSize(1);
+  }
+
+  /** An operator's retry and the attempt that followed it may have been lost. */
+  @Test
+  void jobInARetryDelay_becomesAmbiguousAndKeepsItsDelay() {
+    var dunning = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
+    for (ProviderSafety safety : ProviderSafety.values()) {
+      merchant.queue.enqueueAndCommit(
+          Merchant.contract(safety).request("order", "10 EUR").retryPolicy(dunning));
+    }
+    merchant.unreachable = true;
+    merchant.run();
+    merchant.unreachable = false;
+    failOver();
+    merchant.run();
+
+    assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
+    WorkView keyed = operator.list(WorkFilter.all().withContract("PROVIDER_KEYED"), 1).get(0);
+    assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.dueAt().orElseThrow());
+
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(4);
+    merchant.run();
+    assertThat(merchant.states("order")).containsOnly(READY);
+    assertThat(merchant.charges("order")).containsOnly(0);
   }
 
   @Test

@@ -51,6 +51,8 @@ final class Merchant {
   /** Runs after each charge, before the provider responds. */
   volatile Runnable afterCharge = () -> {};
 
+  volatile boolean unreachable;
+
   private final DataSource dispatcher;
   private final List<Charge> ledger = new CopyOnWriteArrayList<>();
 
@@ -143,6 +145,9 @@ final class Merchant {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
+      if (unreachable) {
+        return WorkExit.retryBeforeEffect("unreachable");
+      }
       return work.handOff(tx -> !denied.contains(work.key()))
           .thenSend(key -> charge(new Charge(safety, work.key(), key)));
     }

@@ -78,6 +78,16 @@ final class SingleRun {
         found = Found.WORK;
       }
     }
+    if (found == Found.NOTHING && engine.stats().claimed() == 0) {
+      // Neither a claim nor a heartbeat has looked for a failover.
+      engine
+          .runtime()
+          .inOneRoundTrip(
+              connection -> {
+                WorkerSql.checkServer(connection, engine.context().leases().server());
+                return true;
+              });
+    }
   }
 
   private static boolean shouldContinue(

@@ -127,6 +127,16 @@ final class WorkerSql {
         StoreSql.store(results.of(StoreSql.READ)), !row.isEmpty() && row.single().get(DRAINS));
   }
 
+  /** Detects a failover and recovers from it. Requires autocommit mode. */
+  static void checkServer(Connection connection, ServerMonitor server) throws SQLException {
+    server.observe(
+        connection,
+        new RoundTrip()
+            .add(PREAMBLE, new Binds())
+            .add(CHECK_SERVER, new Binds())
+            .send(connection, null));
+  }
+
   /** Marks the worker as stopped and executes UNLISTEN. */
   static void deregister(Connection connection, StoreIdentity store, Identity self)
       throws SQLException {
