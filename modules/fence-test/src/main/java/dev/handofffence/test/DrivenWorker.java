@@ -159,6 +159,7 @@ final class DrivenWorker implements TestWorker {
           Worker.builder(queue.scope("default"))
               .dispatcher(dispatcher)
               .concurrency(concurrency)
+              .threadPool(store::execute)
               .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));
     }
     return workers.get(depth);

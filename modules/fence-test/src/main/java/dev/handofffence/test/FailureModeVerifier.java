@@ -44,7 +44,8 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     WorkExecutor<P, R> executor = application.executor(contract);
     this.reconciles =
         executor instanceof WorkReconciler<?, ?>
-            && contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY;
+            && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
+    store.attach(provider);
     this.worker = application.tolerant().register(WatchedExecutor.of(executor, () -> run));
     this.faults = new Faults(queue, contract, store.owner(), this);
   }
@@ -58,9 +59,13 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
       report.add(clean);
       report.throwIfAny();
       clean.requireSuccess();
+      ExceptionMappings.check(run, provider);
       boolean usesFence = run.attempts().stream().anyMatch(WatchedAttempt::hasUsedFence);
       for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
         report.add(outcome(scenario));
+      }
+      if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED && provider.isKeyed()) {
+        report.add(outcome(Faults.keyExpiry(store, provider.keyLifetime())));
       }
     } finally {
       store.clear();
@@ -77,11 +82,24 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     provider.during(
         run::called,
         () -> {
-          scoped.enqueueAndCommit(request);
+          enqueue(scoped, request);
           worker.runDue();
           finish(scoped, request.key());
         });
-    return new Outcome(contract, run, scoped.find(contract, request.key()).orElseThrow());
+    Work<P, R> work = scoped.find(contract, request.key()).orElseThrow();
+    return new Outcome(contract, run, work, awaitsCompletion(work));
+  }
+
+  private void enqueue(WorkQueue scoped, WorkRequest<P, R> request) {
+    UUID id = scoped.enqueueAndCommit(request).workId();
+    store.owner().transaction(tx -> StoreFaultsSql.replaceProviderKey(tx.dsl(), id));
+  }
+
+  private boolean awaitsCompletion(Work<P, R> work) {
+    return contract.notifiesOnCompletion()
+        && store
+            .owner()
+            .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
   }
 
   /** Copies the application's request without limits that could finish the job early. */
@@ -98,7 +116,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   }
 
   private void finish(WorkQueue scoped, String key) {
-    for (int step = 0; step < MAX_STEPS && isPending(scoped, key); step++) {
+    for (int step = 0; step < MAX_STEPS && canProgress(scoped, key); step++) {
       Optional<Duration> next = store.nextEvent();
       if (next.isEmpty()) {
         return;
@@ -108,9 +126,14 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     }
   }
 
-  private boolean isPending(WorkQueue scoped, String key) {
+  private boolean canProgress(WorkQueue scoped, String key) {
     Work<P, R> work = scoped.find(contract, key).orElseThrow();
-    return !work.state().isTerminal() && (reconciles || work.state() != WorkState.SUSPENDED);
+    return switch (work.state()) {
+      case READY, LEASED -> true;
+      case PENDING -> false;
+      case SUSPENDED -> reconciles;
+      case SUCCEEDED, FAILED, CANCELED -> awaitsCompletion(work);
+    };
   }
 
   /** Skips reconciliation, because the running attempt could still invalidate its result. */
@@ -131,7 +154,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   @Override
   public void runAnother(WatchedAttempt attempt) {
-    queue.scope(attempt.work().scope()).enqueueAndCommit(request(".2"));
+    enqueue(queue.scope(attempt.work().scope()), request(".2"));
     worker.runDue();
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -16,9 +17,13 @@ import org.jspecify.annotations.Nullable;
  * A fake external service that records calls and fails on demand. Scheduled failures apply to
  * successive calls, in order. Thread-safe.
  *
+ * <p>Like a payment API, a provider created with {@link #returning} replays the first response or
+ * error for a key, refuses a known key with different parameters, and forgets keys after 24 hours
+ * of simulated time.
+ *
  * <pre>{@code
  * FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
- * worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+ * worker.register(new ChargeCard((key, charge) -> bank.callWith(key, charge)));
  * bank.dropResponse();
  * }</pre>
  *
@@ -26,19 +31,33 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeProvider<R extends @Nullable Object> {
 
+  /** Recorded for calls without a key. */
+  static final UUID NO_KEY = new UUID(0, 0);
+
   private final Supplier<? extends R> response;
   private final boolean isKeyed;
   private final List<UUID> calls = new ArrayList<>();
   private final List<UUID> effects = new ArrayList<>();
-  private final Map<UUID, R> responses = new HashMap<>();
+  private final Map<UUID, Stored<R>> responses = new HashMap<>();
   private final Deque<Behavior> planned = new ArrayDeque<>();
   private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
   private volatile Function<UUID, Behavior> behaviors = key -> next();
+  private Duration keyLifetime = Duration.ofHours(24);
+  private Duration now = Duration.ZERO;
+
+  /** The first request with a key. Its response may throw. */
+  private record Stored<R extends @Nullable Object>(
+      Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
+
+  private record Reply<R extends @Nullable Object>(Stored<R> stored, boolean isNew) {}
+
+  /** An error response that the provider stores under the key. */
+  private record StoredError(Exception error, boolean applied) implements Behavior {}
 
   /** Hooks that run before and after a call's effect. */
   interface Behavior {
 
-    /** Runs before the effect, which does not inject if this throws. */
+    /** Runs before the effect, which does not happen if this throws. */
     default void before() throws Exception {}
 
     /**
@@ -47,6 +66,9 @@ public final class FakeProvider<R extends @Nullable Object> {
      * @param isNew false if the call was deduplicated
      */
     default void after(boolean isNew) throws Exception {}
+
+    /** Runs when the call is refused because its parameters have changed. */
+    default void mismatch() {}
   }
 
   private FakeProvider(Supplier<? extends R> response, boolean isKeyed) {
@@ -86,35 +108,133 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @return the response
    */
   public R call(UUID key) {
+    return callWith(key, List.of());
+  }
+
+  /**
+   * Simulates a request whose parameters must be the same whenever its key is repeated.
+   *
+   * @param key the idempotency key passed to {@code thenSend}
+   * @param parameters an immutable value or an array, compared with {@link Objects#deepEquals}
+   * @return the response
+   * @throws IllegalArgumentException if the provider remembers the key with other parameters
+   */
+  public R callWith(UUID key, Object parameters) {
     Objects.requireNonNull(key, "key");
+    Objects.requireNonNull(parameters, "parameters");
+    StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
     Behavior behavior = behaviors.apply(key);
     try {
       behavior.before();
-      boolean isNew = apply(key);
-      behavior.after(isNew);
-      return responseTo(key);
+      Reply<R> reply = receive(key, parameters, behavior);
+      behavior.after(reply.isNew);
+      return reply.stored.response.get();
     } catch (Exception e) {
       throw Sneaky.thrown(e);
     }
+  }
+
+  /**
+   * Simulates a request without an idempotency key, such as sending an email. It is never
+   * deduplicated, and appears as the nil UUID in {@link #calls} and {@link #effects}.
+   *
+   * @return the response
+   */
+  public R call() {
+    return call(NO_KEY);
   }
 
   private synchronized Behavior next() {
     return planned.isEmpty() ? new Behavior() {} : planned.remove();
   }
 
-  private synchronized boolean apply(UUID key) {
+  private synchronized Reply<R> receive(UUID key, Object parameters, Behavior behavior) {
     calls.add(key);
-    boolean isNew = !isKeyed || !responses.containsKey(key);
-    if (isNew) {
-      responses.put(key, response.get());
-      effects.add(key);
+    Stored<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
+    if (stored == null || now.minus(stored.receivedAt).compareTo(keyLifetime) >= 0) {
+      stored = process(parameters, behavior);
+      responses.put(key, stored);
+      if (stored.applied) {
+        effects.add(key);
+      }
+      return new Reply<>(stored, stored.applied);
+    } else if (!Objects.deepEquals(parameters, stored.parameters)) {
+      behavior.mismatch();
+      throw new IllegalArgumentException(
+          "The idempotency key " + key + " was first used with different parameters");
     }
-    return isNew;
+    return new Reply<>(stored, false);
   }
 
-  @SuppressWarnings("NullAway") // a Void provider returns null
-  private synchronized R responseTo(UUID key) {
-    return responses.get(key);
+  private Stored<R> process(Object parameters, Behavior behavior) {
+    if (behavior instanceof StoredError failure) {
+      return new Stored<>(
+          now,
+          parameters,
+          () -> {
+            throw Sneaky.thrown(failure.error);
+          },
+          failure.applied);
+    }
+    R value = response.get();
+    return new Stored<>(now, parameters, () -> value, true);
+  }
+
+  /**
+   * Sets how long the provider remembers a key after its first use. Default: 24 hours.
+   *
+   * @param lifetime the period that the real provider documents
+   * @return this provider
+   * @throws IllegalArgumentException if the lifetime is not positive
+   */
+  public synchronized FakeProvider<R> keyLifetime(Duration lifetime) {
+    if (lifetime.isNegative() || lifetime.isZero()) {
+      throw new IllegalArgumentException("lifetime must be positive, but was " + lifetime);
+    }
+    keyLifetime = lifetime;
+    return this;
+  }
+
+  boolean isKeyed() {
+    return isKeyed;
+  }
+
+  synchronized Duration keyLifetime() {
+    return keyLifetime;
+  }
+
+  /**
+   * Advances the provider's clock, which expires keys. {@link TestWorker#advance} does this
+   * automatically for a provider that has been called on an executor's thread.
+   *
+   * @param time the amount of time to simulate
+   * @throws IllegalArgumentException if the time is negative
+   */
+  public synchronized void advance(Duration time) {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException("time must not be negative, but was " + time);
+    }
+    now = now.plus(time);
+  }
+
+  /**
+   * Makes the next call fail without an effect, like a declined card. The error is replayed until
+   * the key expires. If the key is already known, its stored response is replayed instead.
+   *
+   * @param error the checked or unchecked exception to throw
+   */
+  public void reject(Exception error) {
+    plan(new StoredError(Objects.requireNonNull(error, "error"), false));
+  }
+
+  /**
+   * Makes the next call apply its effect and fail, like an HTTP 500 after a charge. The error is
+   * replayed as for {@link #reject}, so a retry cannot learn the outcome.
+   *
+   * @param error the checked or unchecked exception to throw
+   */
+  public void failAfter(Exception error) {
+    plan(new StoredError(Objects.requireNonNull(error, "error"), true));
   }
 
   /**
@@ -138,13 +258,13 @@ public final class FakeProvider<R extends @Nullable Object> {
   /**
    * Makes the next call fail before it reaches the provider.
    *
-   * @param failure the exception to throw
+   * @param failure the checked or unchecked exception to throw
    */
-  public void failBefore(RuntimeException failure) {
+  public void failBefore(Exception failure) {
     plan(
         new Behavior() {
           @Override
-          public void before() {
+          public void before() throws Exception {
             throw failure;
           }
         });
@@ -158,12 +278,12 @@ public final class FakeProvider<R extends @Nullable Object> {
   /**
    * Makes the next call apply its effect and then fail.
    *
-   * @param failure the exception to throw
+   * @param failure the checked or unchecked exception to throw
    */
-  public void dropResponse(RuntimeException failure) {
+  public void dropResponse(Exception failure) {
     duringNextCall(
         () -> {
-          throw failure;
+          throw Sneaky.thrown(failure);
         });
   }
 

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.http.HttpTimeoutException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -24,6 +25,8 @@ final class Faults {
 
   static final FaultScenario NONE =
       new FaultScenario("no fault was injected", Point.BEGUN, attempt -> {}, Expectation.ANY);
+
+  static final String KEY_EXPIRY = "the response was lost and no worker ran until the key expired";
 
   private static final List<Supplier<? extends Exception>> AMBIGUOUS_FAILURES =
       List.of(
@@ -65,6 +68,15 @@ final class Faults {
         .forEach(failure -> scenarios.addAll(providerFaults(failure)));
     scenarios.addAll(crashes());
     return scenarios;
+  }
+
+  static FaultScenario keyExpiry(StoreTime store, Duration keyLifetime) {
+    FaultScenario.Fault outage =
+        attempt -> {
+          store.pass(keyLifetime);
+          throw new IllegalStateException("connection reset");
+        };
+    return new FaultScenario(KEY_EXPIRY, Point.APPLIED, outage, Expectation.ANY);
   }
 
   private List<FaultScenario> refusals() {

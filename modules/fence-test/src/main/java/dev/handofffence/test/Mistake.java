@@ -31,6 +31,18 @@ enum Mistake {
       "The executor called the provider with a different idempotency key.",
       "Use the key passed to thenSend (work.providerKey()), so that the provider can "
           + "deduplicate retries."),
+  CHANGED_PARAMETERS(
+      "The executor repeated a key with different parameters, which the provider refused.",
+      "Build the request from the payload only. Do not include timestamps, random values or "
+          + "data that can change between attempts."),
+  COMPLETION_FAILED(
+      "The job finished, but its completion callback did not commit.",
+      "Handle every final state in onCompletion. If each job needs its own application rows, "
+          + "pass a supplier of requests."),
+  KEY_EXPIRED(
+      "The job was sent again after the provider had forgotten its key.",
+      "Set the contract's idempotencyWindow to at most the provider's key lifetime. If the real "
+          + "provider keeps keys longer than 24 hours, set FakeProvider.keyLifetime."),
   SENT_TWICE(
       "The executor called the provider again although the first call may have had an effect.",
       "Return after the first call. Use a separate job for each effect."),

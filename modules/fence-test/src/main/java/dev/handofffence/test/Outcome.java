@@ -16,8 +16,9 @@ import java.util.UUID;
  * Evaluates the result of one scenario.
  *
  * @param work the job after the scenario
+ * @param completionFailed whether the completion callback is still undelivered
  */
-record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
+record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean completionFailed) {
 
   /** Returns the mistakes found in the attempts or, if there are none, in the final state. */
   Set<Mistake> mistakes() {
@@ -26,13 +27,15 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
     if (mistakes.isEmpty()) {
       evaluateFinalState(mistakes);
     }
+    if (completionFailed) {
+      mistakes.add(Mistake.COMPLETION_FAILED);
+    }
     return mistakes;
   }
 
   /** Throws when the executor has succeeded without this provider. */
   void requireCall() {
-    if (work.state() == WorkState.SUCCEEDED
-        && run.attempts().stream().allMatch(attempt -> attempt.calls().isEmpty())) {
+    if (wasAccepted() && run.attempts().stream().allMatch(attempt -> attempt.calls().isEmpty())) {
       throw new AssertionError(
           "The executor of "
               + contract
@@ -43,11 +46,19 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
 
   /** Requires the fault-free baseline run to succeed. */
   void requireSuccess() {
-    if (work.state() != WorkState.SUCCEEDED) {
+    if (!wasAccepted()) {
       throw new AssertionError(
           "verifyFailureModes needs a request that succeeds without faults, but this one is "
-              + describeFinalState());
+              + describeFinalState(),
+          run.attempts().stream()
+              .flatMap(attempt -> attempt.errors().stream())
+              .findFirst()
+              .orElse(null));
     }
+  }
+
+  private boolean wasAccepted() {
+    return work.state() == WorkState.SUCCEEDED || work.state() == WorkState.PENDING;
   }
 
   /** Formats the job's final state and code. */
@@ -57,7 +68,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
 
   /** Counts the provider's effects for the job. */
   long effects() {
-    return isRepeatable() || contract.providerSafety() == ProviderSafety.PROVIDER_KEYED
+    return isRepeatable()
         ? calls().stream().filter(call -> call.effective).count()
         : calls().stream().filter(call -> call.applied).count();
   }
@@ -105,8 +116,15 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
     } else if (call.afterCancellation) {
       mistakes.add(Mistake.IGNORED_TOKEN);
     }
+    if (call.mismatched) {
+      mistakes.add(Mistake.CHANGED_PARAMETERS);
+    }
     if (!isIdempotent() && !call.key.equals(attempt.work().providerKey())) {
-      mistakes.add(belongsToAnotherJob(call.key) ? Mistake.KEPT_STATE : Mistake.OTHER_KEY);
+      if (belongsToAnotherJob(call.key)) {
+        mistakes.add(Mistake.KEPT_STATE);
+      } else if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED) {
+        mistakes.add(Mistake.OTHER_KEY);
+      }
     }
   }
 
@@ -146,14 +164,17 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work) {
 
   private void evaluateFinalState(Set<Mistake> mistakes) {
     if (!isIdempotent() && effects() > 1) {
-      mistakes.add(Mistake.REPEATED_EFFECT);
+      mistakes.add(
+          run.scenario().when().equals(Faults.KEY_EXPIRY)
+              ? Mistake.KEY_EXPIRED
+              : Mistake.REPEATED_EFFECT);
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
         mistakes.add(Mistake.WRONG_FINAL_STATE);
       } else if (run.scenario().end() == FaultScenario.Expectation.SUCCESS) {
         mistakes.add(Mistake.STUCK);
       }
-    } else if (work.state() != WorkState.SUCCEEDED
+    } else if (!wasAccepted()
         && run.scenario().end() == FaultScenario.Expectation.SUCCESS
         && isRepeatable()) {
       mistakes.add(Mistake.STUCK);

@@ -51,6 +51,13 @@ final class Run {
     return List.copyOf(attempts);
   }
 
+  /** Keeps a completion callback's exception for the failure report. */
+  synchronized void completionThrew(Throwable error) {
+    if (!attempts.isEmpty()) {
+      attempts.get(attempts.size() - 1).threw(error);
+    }
+  }
+
   /** Injects the fault the first time its point is reached. */
   void reach(Point point, WatchedAttempt attempt) throws Exception {
     if (isNow(point)) {
@@ -78,6 +85,12 @@ final class Run {
     @Override
     public void before() throws Exception {
       attempt.reach(Point.CALLED);
+    }
+
+    @Override
+    public void mismatch() {
+      call.mismatched = true;
+      attempt.note("different parameters");
     }
 
     @Override

@@ -22,6 +22,17 @@ final class StoreFaultsSql {
         work);
   }
 
+  /** Equal requests have equal provider keys, but scenarios must not deduplicate each other. */
+  static void replaceProviderKey(DSLContext tx, UUID work) {
+    StoreTimeSql.showAllScopes(tx);
+    tx.execute("update durable.work set provider_key = default where work_id = ?", work);
+  }
+
+  static boolean awaitsCompletion(DSLContext tx, UUID work) {
+    StoreTimeSql.showAllScopes(tx);
+    return tx.fetch("select 1 from durable.completion_event where work_id = ?", work).isNotEmpty();
+  }
+
   static void passDeadline(DSLContext tx, UUID work) {
     StoreTimeSql.showAllScopes(tx);
     tx.execute(

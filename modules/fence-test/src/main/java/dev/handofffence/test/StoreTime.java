@@ -4,6 +4,8 @@ import dev.handofffence.WorkContract;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
@@ -15,6 +17,9 @@ import org.jooq.impl.DSL;
  */
 final class StoreTime {
 
+  private static final ThreadLocal<StoreTime> CURRENT = new ThreadLocal<>();
+
+  private final Set<FakeProvider<?>> providers = ConcurrentHashMap.newKeySet();
   private final DSLContext owner;
 
   StoreTime(DataSource owner) {
@@ -30,9 +35,32 @@ final class StoreTime {
     StoreTimeSql.disableJitter(owner);
   }
 
+  /** Runs a worker's task on a new thread, from which providers can find this clock. */
+  void execute(Runnable task) {
+    Thread thread =
+        new Thread(
+            () -> {
+              CURRENT.set(this);
+              task.run();
+            },
+            "fence-test-executor");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  static Optional<StoreTime> ofCurrentThread() {
+    return Optional.ofNullable(CURRENT.get());
+  }
+
+  /** Advances the provider's clock together with the store's from now on. */
+  void attach(FakeProvider<?> provider) {
+    providers.add(provider);
+  }
+
   /** Shifts all timestamps into the past. */
   void pass(Duration time) {
     owner.transaction(tx -> StoreTimeSql.pass(tx.dsl(), time));
+    providers.forEach(provider -> provider.advance(time));
   }
 
   /** Returns the time until the next scheduled event, if any. */

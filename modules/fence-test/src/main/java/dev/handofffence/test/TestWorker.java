@@ -58,7 +58,8 @@ public interface TestWorker {
 
   /**
    * Advances the store's time without waiting. Retries, deadlines, lease expirations and completion
-   * callbacks occur in chronological order. Application clocks are unaffected.
+   * callbacks occur in chronological order. The keys of a {@link FakeProvider} expire. Application
+   * clocks are unaffected.
    *
    * @param time the amount of time to simulate
    */

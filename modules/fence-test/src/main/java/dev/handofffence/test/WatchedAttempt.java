@@ -39,6 +39,9 @@ final class WatchedAttempt {
 
     boolean responded;
 
+    /** Whether the provider refused the call because its parameters had changed. */
+    boolean mismatched;
+
     Call(UUID key, Phase phase, boolean afterCancellation) {
       this.key = key;
       this.phase = phase;
@@ -52,6 +55,7 @@ final class WatchedAttempt {
   private final List<Throwable> errors = new CopyOnWriteArrayList<>();
   private final List<String> events = new ArrayList<>();
   private final List<Call> calls = new ArrayList<>();
+  private final List<Class<?>> mappedTypes = new ArrayList<>();
   private Phase phase = Phase.NONE;
   private boolean handedOff;
   private boolean usedFence;
@@ -103,6 +107,15 @@ final class WatchedAttempt {
     note("died");
     dead = true;
     return new Crash();
+  }
+
+  /** Records an exception type that the executor passes to {@code ifThrown}. */
+  void maps(Class<?> type) {
+    mappedTypes.add(type);
+  }
+
+  List<Class<?>> mappedTypes() {
+    return mappedTypes;
   }
 
   boolean isDead() {

@@ -63,7 +63,12 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
   @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
   public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
     if (application instanceof WorkCompletionHandler<?, ?> listener) {
-      ((WorkCompletionHandler<P, R>) listener).onCompletion(tx, work);
+      try {
+        ((WorkCompletionHandler<P, R>) listener).onCompletion(tx, work);
+      } catch (Throwable e) {
+        runs.get().completionThrew(e);
+        throw e;
+      }
     }
   }
 

@@ -17,6 +17,7 @@ record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
   @Override
   public <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
+    attempt.maps(type);
     return new WatchedHandoff<>(handoff.ifThrown(type, exit), attempt);
   }
 

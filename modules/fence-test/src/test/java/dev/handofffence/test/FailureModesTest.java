@@ -15,7 +15,9 @@ import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
@@ -23,6 +25,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.Function;
@@ -279,6 +283,88 @@ final class FailureModesTest {
                                 work.id())
                             == 1)
                 .thenSend(bank::call));
+  }
+
+  @Test
+  void executorWithoutKey_isSafeWithManualResolution() {
+    check(
+        new Executor(
+            contract(ProviderSafety.MANUAL_RESOLUTION),
+            work -> work.handOff(tx -> true).thenSend(key -> bank.call())));
+  }
+
+  @Test
+  void pendingOutcome_isSafe() {
+    assertSafe(
+        work ->
+            work.handOff(tx -> true)
+                .thenSubmit(key -> WorkExit.pending(bank.call(key), Duration.ofDays(14))));
+  }
+
+  @Test
+  void changedParametersAndShortKeyLifetime_areFound() {
+    bank.keyLifetime(Duration.ofHours(6));
+    Executor executor =
+        new Executor(
+            CONTRACT,
+            work ->
+                work.handOff(tx -> true).thenSend(key -> bank.callWith(key, UUID.randomUUID())));
+    assertThatThrownBy(() -> check(executor))
+        .hasMessageContainingAll(Mistake.CHANGED_PARAMETERS.seen(), Mistake.KEY_EXPIRED.seen());
+  }
+
+  @Test
+  void retrySchedule_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
+    var dunning =
+        CONTRACT.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3))));
+    worker.register(new Executor(dunning, work -> work.handOff(tx -> true).thenSend(bank::call)));
+    bank.dropResponse();
+    bank.dropResponse();
+    UUID safe = worker.run(dunning.request("safe", "a card")).providerKey();
+    UUID unsafe =
+        worker
+            .run(dunning.idempotencyWindow(Duration.ofDays(7)).request("unsafe", "a card"))
+            .providerKey();
+    worker.advance(Duration.ofDays(4));
+    assertThat(bank.effects()).containsExactly(safe, unsafe, unsafe);
+  }
+
+  private record BrokenCallback(WorkContract<String, String> contract, FakeProvider<String> bank)
+      implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSend(bank::call);
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      throw new IllegalStateException("no such order");
+    }
+  }
+
+  @Test
+  void failingCompletionCallback_isFound() {
+    assertThatThrownBy(() -> check(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
+        .hasMessageContaining(Mistake.COMPLETION_FAILED.seen())
+        .hasStackTraceContaining("no such order");
+  }
+
+  private abstract static class ClientException extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+
+  @Test
+  void mappingOfABaseException_requiresMayThrow() {
+    Executor executor =
+        new Executor(
+            CONTRACT,
+            work ->
+                work.handOff(tx -> true)
+                    .ifThrown(ClientException.class, e -> failedWithoutEffect("failed"))
+                    .thenSend(bank::call));
+    assertThatThrownBy(() -> check(executor))
+        .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow");
   }
 
   @Test
