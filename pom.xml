@@ -830,10 +830,11 @@
       </properties>
     </profile>
 
-    <!-- mvn -Psoak -pl fence-core -am [-Dsoak.minutes=10] [-Dsoak.seed=1]: runs only the soak test. -->
+    <!-- mvn -Psoak -pl modules/fence-test -am [-Dtest=LedgerSoak] [-Dsoak.minutes=10] [-Dsoak.seed=1]: runs only the soak tests. -->
     <profile>
       <id>soak</id>
       <properties>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <argLine/>
         <fence.test.excludedGroups/>
         <enforcer.skip>true</enforcer.skip>

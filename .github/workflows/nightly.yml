@@ -38,7 +38,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments: ["-Pscale test", "-Psoak -pl fence-core -am"]
+        arguments: ["-Pscale test", "-Psoak -pl modules/fence-test -am"]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup

@@ -1,0 +1,99 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.test.soak.Order.Response;
+import dev.handofffence.test.soak.Order.Stall;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A correct executor and reconciler.
+ *
+ * @param pause blocks each attempt once, at its order's stall point; empty for a healthy worker
+ */
+record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnable> pause)
+    implements WorkExecutor<String, String>, WorkReconciler<String, String> {
+
+  /** Long enough that only simulated time expires a lease. */
+  static final Duration LEASE = Duration.ofMinutes(30);
+
+  static WorkContract<String, String> contract(ProviderSafety safety) {
+    return WorkContract.of(
+            safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
+        .leaseDuration(LEASE);
+  }
+
+  @Override
+  public WorkExit<String> execute(WorkContext<String, String> work) {
+    Order order = shop.order(work.key());
+    order.attempted = true;
+    if (order.stall == Stall.BEFORE_HANDOFF) {
+      pause.ifPresent(Runnable::run);
+    }
+    WorkExit<String> exit =
+        work.handOff(tx -> !order.denied)
+            .ifThrown(ConnectException.class, e -> WorkExit.retryBeforeEffect("unreachable"))
+            .ifThrown(Declined.class, e -> WorkExit.rejected("declined"))
+            .thenSubmit(key -> send(order, key, work.payload()));
+    if (order.stall != Stall.BEFORE_HANDOFF) {
+      pause.ifPresent(Runnable::run);
+    }
+    if (exit instanceof WorkExit.Succeeded<?> && shop.exists(order, work.id())) {
+      order.confirmed = true;
+    }
+    return exit;
+  }
+
+  private WorkExit<String> send(Order order, UUID key, String parameters) {
+    order.handedOff = true;
+    crashAt(Stall.CRASH_BEFORE_SEND, order);
+    Response response = Objects.requireNonNullElse(order.responses.poll(), Response.OK);
+    switch (response) {
+      case UNREACHABLE -> order.provider.failBefore(new ConnectException());
+      case LOST_REQUEST -> order.provider.failBefore(new SocketTimeoutException());
+      case LOST_RESPONSE -> order.provider.dropResponse();
+      case STORED_ERROR -> order.provider.failAfter(new IOException("HTTP 500"));
+      case DECLINED -> order.provider.reject(new Declined());
+      case OK, PENDING -> {}
+    }
+    shop.log(
+        order.key
+            + " calls the provider: "
+            + response
+            + (pause.isPresent() ? " " + order.stall : ""));
+    String receipt = order.provider.callWith(key, parameters);
+    crashAt(Stall.CRASH_AFTER_SEND, order);
+    return response == Response.PENDING
+        ? WorkExit.pending(receipt, Duration.ofDays(2))
+        : WorkExit.succeeded(receipt);
+  }
+
+  private void crashAt(Stall point, Order order) {
+    if (pause.isPresent() && order.stall == point) {
+      throw new IllegalStateException("crashed");
+    }
+  }
+
+  @Override
+  public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+    return shop.order(work.key()).lookUp(work.providerKey());
+  }
+
+  private static final class Declined extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+}

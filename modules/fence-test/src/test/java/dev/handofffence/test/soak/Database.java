@@ -1,0 +1,133 @@
+package dev.handofffence.test.soak;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.testing.PostgresCluster;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** A primary that can be replaced by a streaming standby, behind one connection pool. */
+final class Database implements AutoCloseable {
+
+  private static final String SHIFT =
+      """
+      SELECT string_agg(format('UPDATE %s SET %s', name, assignments), ';')
+      FROM (SELECT c.oid::regclass AS name, string_agg(format('%1$I = %1$I - interval %2$L', attname, ?::text), ', ') AS assignments
+            FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+            WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND relpersistence = 'p'
+              AND atttypid = 'timestamptz'::regtype AND attgenerated = ''
+            GROUP BY 1) s
+      """;
+
+  private static final String CLEAR =
+      """
+      SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
+      FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+      WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND attname = 'work_id'
+      """;
+
+  final HikariDataSource pool = new HikariDataSource();
+
+  private final PGSimpleDataSource address = new PGSimpleDataSource();
+  private PostgresCluster primary =
+      PostgresCluster.startPrimary(Map.of("fsync", "off", "shared_buffers", "32MB"));
+  private Optional<PostgresCluster> standby = Optional.empty();
+
+  Database() {
+    sql(primary).execute("CREATE ROLE shop LOGIN; ALTER DATABASE postgres OWNER TO shop");
+    address.setUrl(primary.jdbcUrl("postgres", "shop"));
+    pool.setDataSource(address);
+    pool.setMinimumIdle(0);
+    pool.setMaximumPoolSize(40);
+  }
+
+  /** Simulates elapsed time by moving every stored timestamp into the past. */
+  void pass(Duration time) {
+    executeGenerated(SHIFT, time.toString());
+  }
+
+  void deleteJobs() {
+    executeGenerated(CLEAR);
+  }
+
+  void startStandby(boolean synchronous) {
+    standby = Optional.of(primary.startStandby(Map.of()));
+    if (synchronous) {
+      set(primary, "synchronous_standby_names = '*'");
+      await(primary, "EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')");
+    }
+  }
+
+  /** Lets the standby catch up and disconnects it. A failover will lose all later commits. */
+  void cutReplication() {
+    sql(primary).fetch("SELECT pg_logical_emit_message(true, 'soak', 'flush')");
+    Object position = sql(primary).fetchValue("SELECT pg_current_wal_flush_lsn()::text");
+    PostgresCluster replica = standby.orElseThrow();
+    await(replica, "pg_last_wal_replay_lsn() >= '" + position + "'");
+    set(replica, "primary_conninfo = ''");
+    await(replica, "NOT EXISTS (SELECT FROM pg_stat_wal_receiver)");
+  }
+
+  /**
+   * Crashes the primary and promotes the standby.
+   *
+   * @param lag the simulated time that the standby has not seen
+   */
+  void failOver(Duration lag) {
+    primary.close();
+    primary = standby.orElseThrow();
+    standby = Optional.empty();
+    primary.promote();
+    pass(lag);
+    address.setPortNumbers(new int[] {primary.port()});
+    pool.getHikariPoolMXBean().softEvictConnections();
+  }
+
+  void crashAndRestart() {
+    primary.crash();
+    primary.start();
+    pool.getHikariPoolMXBean().softEvictConnections();
+  }
+
+  /** Bypasses the triggers that keep the history append-only. */
+  private void executeGenerated(String query, Object... binds) {
+    sql(primary)
+        .transaction(
+            tx ->
+                tx.dsl()
+                    .execute(
+                        "SET LOCAL session_replication_role = replica; "
+                            + tx.dsl().fetchValue(query, binds)));
+  }
+
+  private static void set(PostgresCluster server, String setting) {
+    sql(server).execute("ALTER SYSTEM SET " + setting);
+    server.run("pg_ctl", "reload");
+  }
+
+  private static void await(PostgresCluster server, String condition) {
+    long start = System.nanoTime();
+    while (!sql(server).fetchSingle("SELECT " + condition).get(0, boolean.class)) {
+      if (System.nanoTime() - start > Simulation.TIMEOUT.toNanos()) {
+        throw new IllegalStateException("Timed out waiting for " + condition);
+      }
+      LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+    }
+  }
+
+  private static DSLContext sql(PostgresCluster server) {
+    return DSL.using(server.dataSource("postgres", "postgres"), SQLDialect.POSTGRES);
+  }
+
+  @Override
+  public void close() {
+    pool.close();
+    standby.ifPresent(PostgresCluster::close);
+    primary.close();
+  }
+}

@@ -1,0 +1,101 @@
+package dev.handofffence.test.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import javax.tools.ToolProvider;
+
+/** A source change that removes one protection from fence-core. */
+enum Mutation {
+  NO_IDEMPOTENCY_WINDOW(
+      "dispatch/TimeLimitsSql",
+      "Times.seconds(window)",
+      "Times.seconds(window).times(inline(1000))"),
+  NO_HANDOFF_RECORD(
+      "dispatch/HandoffRecordSql", "handoffs.eq(inline(0))", "handoffs.lt(inline(0))"),
+  LATE_EVIDENCE_DISCARDED("operator/OutcomeRecorder", "next == NextState.LATE &&", "false &&"),
+  CONFIRMATION_NOT_BOUND(
+      "operator/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
+  BULK_RETRY_SKIPS_NOTHING("operator/CommandSpec", "if (filter.namesJobs())", "if (true)"),
+  RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
+  NO_FAILOVER_DETECTION(
+      "store/ServerSql", "name(\"durable\", \"check_server\")", "name(\"pg_backend_pid\")");
+
+  private static final Path SOURCES =
+      Path.of("../../fence-core/src/main/java/dev/handofffence/internal");
+
+  private final String file;
+  private final String original;
+  private final String replacement;
+
+  Mutation(String name, String original, String replacement) {
+    this.file = name + ".java";
+    this.original = original;
+    this.replacement = replacement;
+  }
+
+  /** Compiles the changed class into an empty directory and returns one round that uses it. */
+  Runnable simulation(Path directory, long seed) throws IOException, ReflectiveOperationException {
+    String source = Files.readString(SOURCES.resolve(file));
+    assertThat(source).contains(original);
+    Path changed =
+        Files.writeString(
+            directory.resolve(Path.of(file).getFileName()), source.replace(original, replacement));
+    String[] arguments = {
+      "-proc:none",
+      "-cp",
+      System.getProperty("java.class.path"),
+      "-d",
+      directory.toString(),
+      changed.toString()
+    };
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
+        .as("exit code of javac")
+        .isZero();
+    return (Runnable)
+        new Loader(directory)
+            .loadClass(Simulation.class.getName())
+            .getConstructor(long.class, Duration.class)
+            .newInstance(seed, Duration.ZERO);
+  }
+
+  /** Loads a separate copy of this project's classes, and prefers those in a directory. */
+  private static final class Loader extends ClassLoader {
+
+    private final Path directory;
+
+    Loader(Path directory) {
+      super(Mutation.class.getClassLoader());
+      this.directory = directory;
+    }
+
+    @Override
+    protected synchronized Class<?> loadClass(String name, boolean resolve)
+        throws ClassNotFoundException {
+      if (!name.startsWith("dev.handofffence.")) {
+        return super.loadClass(name, resolve);
+      }
+      Class<?> loaded = findLoadedClass(name);
+      return loaded == null ? define(name) : loaded;
+    }
+
+    private Class<?> define(String name) throws ClassNotFoundException {
+      String resource = name.replace('.', '/') + ".class";
+      Path changed = directory.resolve(resource);
+      try (InputStream in =
+          Files.exists(changed) ? Files.newInputStream(changed) : getResourceAsStream(resource)) {
+        if (in == null) {
+          throw new ClassNotFoundException(name);
+        }
+        byte[] bytes = in.readAllBytes();
+        return defineClass(name, bytes, 0, bytes.length);
+      } catch (IOException e) {
+        throw new ClassNotFoundException(name, e);
+      }
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package dev.handofffence.test.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Shows that one round of {@link LedgerSoak} fails when a protection is removed. */
+@Timeout(value = 15, unit = TimeUnit.MINUTES)
+class MutationSoak {
+
+  private static final long SEED = Simulation.configuredSeed();
+
+  @Test
+  void unchangedLibrary_passesTheRound() {
+    new Simulation(SEED, Duration.ZERO).run();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mutation_failsTheRound(Mutation mutation, @TempDir Path classes) throws Exception {
+    Throwable failure = catchThrowable(mutation.simulation(classes, SEED)::run);
+    assertThat(failure).as("%s", mutation).hasMessageStartingWith(Oracle.VIOLATION);
+    Simulation.report(
+        mutation + ": " + String.valueOf(failure.getMessage()).lines().findFirst().orElseThrow());
+  }
+}

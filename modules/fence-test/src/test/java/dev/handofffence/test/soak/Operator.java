@@ -1,0 +1,126 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** An operator who reads the ledger correctly, but uses broad filters and confirms old previews. */
+final class Operator {
+
+  static final AuditInfo AUDIT = AuditInfo.reason("soak").actor("operator");
+
+  /** The jobs that a retry has changed, by key. */
+  final Set<String> retried = new HashSet<>();
+
+  private final Shop shop;
+  private final Oracle oracle;
+  private List<WorkRevision> previewed = List.of();
+
+  Operator(Shop shop) {
+    this.shop = shop;
+    this.oracle = new Oracle(shop);
+  }
+
+  void act() {
+    switch (shop.random.nextInt(6)) {
+      case 0 -> retryAll(anyFilter());
+      case 1 -> preview(anyFilter());
+      case 2 -> confirm();
+      case 3 ->
+          shop.jobs().values().stream()
+              .filter(job -> shop.random.nextBoolean())
+              .forEach(this::retry);
+      default ->
+          shop.jobs().values().stream()
+              .filter(job -> shop.random.nextBoolean())
+              .forEach(this::resolve);
+    }
+  }
+
+  private WorkFilter anyFilter() {
+    return shop.any(
+        List.of(
+            WorkFilter.all(),
+            WorkFilter.byState(WorkState.READY),
+            WorkFilter.byState(WorkState.SUSPENDED),
+            WorkFilter.byState(WorkState.FAILED)));
+  }
+
+  void retryAll(WorkFilter filter) {
+    for (WorkView job : changedBy(() -> shop.operator.retry(filter, AUDIT))) {
+      oracle.require(
+          !job.rejected(), shop.order(job.key()), "a bulk retry included a rejected job");
+      noteRetry(job);
+    }
+  }
+
+  void preview(WorkFilter filter) {
+    WorkOperator dryRun = shop.operator.dryRun();
+    Runnable commands =
+        () -> {
+          previewed = dryRun.retry(filter, AUDIT).preview().jobs();
+          dryRun.cancel(filter, AUDIT);
+          dryRun.resolve(filter, Evidence.notApplied(), AUDIT);
+        };
+    changedBy(commands)
+        .forEach(job -> oracle.require(false, shop.order(job.key()), "changed by a dry run"));
+  }
+
+  void confirm() {
+    for (WorkView job :
+        changedBy(() -> shop.operator.retry(WorkFilter.exactly(previewed), AUDIT))) {
+      oracle.require(
+          previewed.contains(new WorkRevision(job.scope(), job.workId(), job.revision())),
+          shop.order(job.key()),
+          "changed without approval");
+      noteRetry(job);
+    }
+  }
+
+  /** Retries one job without looking at the ledger. The store must refuse if that is unsafe. */
+  void retry(WorkView job) {
+    Order order = shop.order(job.key());
+    if (job.state() != WorkState.SUCCEEDED
+        && order.chargesAtCancellation.isEmpty()
+        && shop.now.compareTo(order.startTime) >= 0
+        && shop.operator.retry(WorkFilter.byId(job.workId()), AUDIT).changed() > 0) {
+      noteRetry(job);
+    }
+  }
+
+  void resolve(WorkView job) {
+    if (job.ambiguous()) {
+      Evidence<String> evidence = shop.order(job.key()).lookUp(job.providerKey());
+      CommandResult result =
+          shop.operator.resolve(
+              WorkFilter.byId(job.workId()).withRevision(job.revision()), evidence, AUDIT);
+      shop.log(job.key() + " is resolved as " + evidence + ": " + result);
+      shop.count("operator resolutions", result.changed());
+    }
+  }
+
+  private void noteRetry(WorkView job) {
+    shop.log(job.key() + " is retried from " + job.state());
+    shop.count("operator retries", 1);
+    retried.add(job.key());
+  }
+
+  /** Returns the previous state of the jobs that a command changes. */
+  private List<WorkView> changedBy(Runnable command) {
+    Map<String, WorkView> before = shop.jobs();
+    command.run();
+    Map<String, WorkView> after = shop.jobs();
+    return before.values().stream()
+        .filter(job -> after.getOrDefault(job.key(), job).revision() != job.revision())
+        .toList();
+  }
+}

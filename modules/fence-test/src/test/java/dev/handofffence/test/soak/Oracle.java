@@ -1,0 +1,140 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+
+/** Compares what the store reports with the provider's ledger of each order. */
+record Oracle(Shop shop) {
+
+  static final String VIOLATION = "Violation: ";
+
+  /** The database clock also advances in real time. */
+  private static final Duration CLOCK_DRIFT = Duration.ofMinutes(15);
+
+  void check() {
+    Set<String> conflicts =
+        shop.operator.conflicts().stream()
+            .map(conflict -> conflict.work().key())
+            .collect(Collectors.toSet());
+    Map<String, WorkView> jobs = shop.jobs();
+    for (Order order : shop.orders) {
+      order.hasConflict = conflicts.contains(order.key);
+      checkLedger(order);
+      require(jobs.containsKey(order.key), order, "the job was lost");
+      checkState(order, Objects.requireNonNull(jobs.get(order.key)));
+    }
+  }
+
+  private void checkLedger(Order order) {
+    int charges = order.charges();
+    require(
+        order.safety == ProviderSafety.IDEMPOTENT || charges <= 1 + order.excusedCharges,
+        order,
+        "charged twice");
+    require(
+        order.safety != ProviderSafety.PROVIDER_KEYED
+            || Set.copyOf(order.provider.effects()).size() <= 1,
+        order,
+        "charged twice, under different keys");
+    require(
+        charges <= order.chargesAtCancellation.orElse(charges),
+        order,
+        "charged after a cancellation");
+    require(
+        charges == 0 || shop.now.plus(CLOCK_DRIFT).compareTo(order.startTime) >= 0,
+        order,
+        "charged before its start time");
+  }
+
+  private void checkState(Order order, WorkView job) {
+    boolean succeeded = job.state() == WorkState.SUCCEEDED;
+    boolean leased = job.state() == WorkState.LEASED;
+    require(!succeeded || order.charges() > 0, order, "succeeded without a charge");
+    require(
+        !deniesCharge(order, job) || !order.limits.isEmpty(),
+        order,
+        "charged, but recorded as having no effect");
+    require(
+        !order.confirmed || succeeded || leased || order.hasConflict,
+        order,
+        "a reported success was discarded");
+    require(!order.hasConflict || order.charges() > 0, order, "a conflict without a charge");
+    require(job.state() != WorkState.FAILED || order.attempted, order, "failed without an attempt");
+    // Idempotent jobs need no handoff, and new reconciled jobs are ambiguous after a failover.
+    if (order.safety == ProviderSafety.PROVIDER_KEYED
+        || order.safety == ProviderSafety.MANUAL_RESOLUTION) {
+      require(
+          !job.ambiguous() || order.handedOff || order.survivedAsynchronousFailover,
+          order,
+          "ambiguous although nothing was handed off");
+    }
+  }
+
+  private static boolean deniesCharge(Order order, WorkView job) {
+    return order.charges() > 0
+        && job.state().isTerminal()
+        && job.state() != WorkState.SUCCEEDED
+        && !order.hasConflict;
+  }
+
+  /** Checks that every order was paid or canceled, and counts those that hit a documented limit. */
+  void checkFinished() {
+    for (WorkView job : shop.jobs().values()) {
+      Order order = shop.order(job.key());
+      require(isFinished(job), order, "the job cannot be finished");
+      if (job.state() == WorkState.SUCCEEDED) {
+        require(
+            shop.queue
+                .find(order.contract(), order.key)
+                .flatMap(Work::result)
+                .equals(Optional.of(order.receipt())),
+            order,
+            "wrong receipt");
+      }
+      if (order.charges() > 1 && order.safety != ProviderSafety.IDEMPOTENT) {
+        shop.count("documented limit: repeated " + order.safety + " after " + order.limits, 1);
+      } else if (deniesCharge(order, job)) {
+        shop.count("documented limit: unreported effect after " + order.limits, 1);
+      }
+      shop.count("conflicts", order.hasConflict ? 1 : 0);
+    }
+  }
+
+  boolean isFinished(WorkView job) {
+    Order order = shop.order(job.key());
+    return job.state() == WorkState.SUCCEEDED
+        || (job.state().isTerminal()
+            && (order.hasConflict || order.chargesAtCancellation.isPresent()));
+  }
+
+  void require(boolean holds, Order order, String violation) {
+    if (holds) {
+      return;
+    }
+    StringJoiner message = new StringJoiner("\n  ");
+    message.add(
+        "%s%s (%s, %s, %d charges)"
+            .formatted(VIOLATION, violation, order.key, order.safety, order.charges()));
+    shop.log.stream()
+        .filter(line -> line.contains(order.key) || !line.contains("order-"))
+        .forEach(message::add);
+    for (WorkView job : shop.operator.list(WorkFilter.byKey(order.key), 1)) {
+      message.add(job.state() + " " + job.suspendReason() + " ambiguous=" + job.ambiguous());
+      shop.operator
+          .details(job)
+          .history()
+          .forEach(entry -> message.add(entry.event() + " " + entry.code().orElse("")));
+    }
+    throw new AssertionError(message.toString());
+  }
+}

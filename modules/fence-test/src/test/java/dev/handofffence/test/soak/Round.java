@@ -1,0 +1,190 @@
+package dev.handofffence.test.soak;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.test.soak.Order.Response;
+import dev.handofffence.test.soak.Order.Stall;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Provokes every hazard once, in random order and among random events, then finishes all jobs. */
+final class Round {
+
+  private static final List<ProviderSafety> SAFETIES = List.of(ProviderSafety.values());
+  private static final List<Integer> MINUTES = List.of(1, 35, 35, 180, 720, 1_350, 1_500, 4_400);
+  private static final int MAX_DAYS_TO_FINISH = 12;
+
+  private final Shop shop;
+  private final Oracle oracle;
+  private final Operator operator;
+  private final Failovers failovers;
+
+  Round(Shop shop) {
+    this.shop = shop;
+    this.oracle = new Oracle(shop);
+    this.operator = new Operator(shop);
+    this.failovers = new Failovers(shop, operator);
+  }
+
+  void run() {
+    List<Runnable> hazards =
+        new ArrayList<>(
+            List.of(
+                this::expiredKey,
+                this::lateOutcomes,
+                this::carelessRetry,
+                this::lostCommits,
+                this::outage));
+    Collections.shuffle(hazards, shop.random);
+    for (Runnable hazard : hazards) {
+      traffic();
+      hazard.run();
+      oracle.check();
+    }
+    finish();
+  }
+
+  private void expiredKey() {
+    Order order = shop.place(PROVIDER_KEYED, Response.LOST_RESPONSE);
+    shop.runWorker();
+    shop.pass(Duration.ofHours(25));
+    if (shop.random.nextBoolean()) {
+      operator.retry(shop.job(order));
+    } else {
+      shop.pass(Duration.ofDays(3));
+    }
+    shop.runWorker();
+  }
+
+  private void lateOutcomes() {
+    shop.runWorker();
+    shop.runWorker(); // runs the jobs that reconcilers have released
+    for (Stall stall : Stall.values()) {
+      shop.place(MANUAL_RESOLUTION).stall = stall;
+    }
+    Order misjudged = shop.place(MANUAL_RESOLUTION);
+    whileStalled(
+        Stall.values().length + 1,
+        () -> {
+          expireLeases();
+          oracle.check();
+          shop.operator.resolve(
+              WorkFilter.byKey(misjudged.key), Evidence.rejected("mistake"), Operator.AUDIT);
+        });
+  }
+
+  private void carelessRetry() {
+    shop.schedule(PROVIDER_KEYED, Duration.ofDays(3));
+    Order canceled = shop.place(PROVIDER_KEYED, Response.UNREACHABLE);
+    shop.runWorker();
+    operator.preview(WorkFilter.all());
+    shop.cancel(canceled);
+    operator.confirm();
+    operator.retryAll(WorkFilter.all());
+    shop.runWorker();
+  }
+
+  private void lostCommits() {
+    Order delayed = shop.place(shop.any(SAFETIES), Response.UNREACHABLE);
+    shop.runWorker();
+    SAFETIES.forEach(shop::place);
+    Order revoked = shop.place(shop.any(SAFETIES));
+    failovers.lossy(
+        () -> {
+          SAFETIES.forEach(shop::place);
+          operator.retry(shop.job(delayed));
+          shop.runWorker();
+          traffic();
+          revoked.denied = true;
+        });
+  }
+
+  /** Interrupts running attempts with a random outage. */
+  private void outage() {
+    SAFETIES.forEach(this::placeRandom);
+    SAFETIES.forEach(this::placeRandom);
+    whileStalled(
+        6,
+        () -> {
+          switch (shop.random.nextInt(5)) {
+            case 0 -> failovers.synchronous(this::traffic);
+            case 1 -> failovers.lossless(this::traffic);
+            case 2 -> failovers.lossy(this::traffic);
+            case 3 -> {
+              shop.log("the server crashes");
+              shop.count("server crashes", 1);
+              shop.database.crashAndRestart();
+            }
+            default -> expireLeases();
+          }
+          traffic();
+        });
+  }
+
+  private void whileStalled(int attempts, Runnable events) {
+    shop.log("a worker stalls");
+    StalledWorker worker = new StalledWorker(shop, attempts);
+    try {
+      events.run();
+    } finally {
+      shop.log("the stalled worker resumes");
+      worker.resume();
+    }
+  }
+
+  private void expireLeases() {
+    shop.pass(Charge.LEASE.plusMinutes(1));
+    shop.runWorker();
+  }
+
+  private void traffic() {
+    SAFETIES.forEach(this::placeRandom);
+    for (int step = 0; step < 8; step++) {
+      Order order =
+          shop.any(shop.orders.subList(Math.max(0, shop.orders.size() - 16), shop.orders.size()));
+      switch (shop.random.nextInt(14)) {
+        case 0 -> shop.cancel(order);
+        case 1 -> shop.deliverWebhook(order);
+        case 2 -> order.denied = !order.denied;
+        case 3 -> shop.schedule(shop.any(SAFETIES), Duration.ofMinutes(shop.any(MINUTES)));
+        case 4, 5 -> shop.pass(Duration.ofMinutes(shop.any(MINUTES)));
+        case 6, 7, 8, 9 -> operator.act();
+        default -> shop.runWorker();
+      }
+      oracle.check();
+    }
+  }
+
+  private void placeRandom(ProviderSafety safety) {
+    Response[] responses =
+        Stream.generate(() -> shop.any(List.of(Response.values())))
+            .limit(1L + shop.random.nextInt(3))
+            .toArray(Response[]::new);
+    shop.place(safety, responses).stall = shop.any(List.of(Stall.values()));
+  }
+
+  private void finish() {
+    shop.log("the faults end");
+    for (Order order : shop.orders) {
+      order.denied = false;
+      order.responses.clear();
+    }
+    for (int day = 0;
+        day < MAX_DAYS_TO_FINISH && !shop.jobs().values().stream().allMatch(oracle::isFinished);
+        day++) {
+      shop.pass(Duration.ofHours(25));
+      shop.jobs().values().forEach(operator::resolve);
+      shop.jobs().values().forEach(operator::retry);
+      shop.runWorker();
+      oracle.check();
+    }
+    oracle.checkFinished();
+  }
+}

@@ -1,0 +1,159 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.test.soak.Order.Response;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** The application during one round: its orders, queue, clock and workers. */
+final class Shop {
+
+  private static final List<RetryPolicy> POLICIES =
+      List.of(
+          RetryPolicy.during(Duration.ofDays(1))
+              .backoff(Duration.ofMinutes(20), Duration.ofHours(1)),
+          RetryPolicy.maxAttempts(2).backoff(Duration.ofHours(2), Duration.ofHours(9)),
+          RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3), Duration.ofDays(7))));
+
+  final Database database;
+  final WorkQueue queue;
+  final WorkOperator operator;
+  final Random random;
+  final List<Order> orders = new CopyOnWriteArrayList<>();
+  final Queue<String> log = new ConcurrentLinkedQueue<>();
+  volatile Duration now = Duration.ZERO;
+
+  private final Map<String, Long> totals;
+  private final Map<String, UUID> jobIds = new ConcurrentHashMap<>();
+  private final Worker.Builder healthy;
+
+  Shop(Database database, long seed, Map<String, Long> totals) {
+    this.database = database;
+    this.queue = WorkQueue.of(database.pool);
+    this.operator = WorkOperator.of(database.pool);
+    this.random = new Random(seed);
+    this.totals = totals;
+    this.healthy = worker(Optional.empty()).concurrency(3);
+  }
+
+  Worker.Builder worker(Optional<Runnable> pause) {
+    Worker.Builder worker = Worker.builder(queue);
+    for (ProviderSafety safety : ProviderSafety.values()) {
+      worker = worker.register(new Charge(Charge.contract(safety), this, pause));
+    }
+    return worker;
+  }
+
+  void runWorker() {
+    healthy
+        .runOnce(1_000, Simulation.TIMEOUT)
+        .stoppedBy()
+        .ifPresent(
+            problem -> {
+              throw new IllegalStateException("The worker stopped: " + problem);
+            });
+  }
+
+  void pass(Duration time) {
+    database.pass(time);
+    orders.forEach(order -> order.provider.advance(time));
+    now = now.plus(time);
+  }
+
+  Order place(ProviderSafety safety, Response... responses) {
+    Order order = schedule(safety, Duration.ZERO);
+    order.responses.addAll(List.of(responses));
+    return order;
+  }
+
+  Order schedule(ProviderSafety safety, Duration delay) {
+    Order order = new Order("order-%03d".formatted(orders.size()), safety, now.plus(delay));
+    orders.add(order);
+    enqueue(order);
+    count("orders", 1);
+    return order;
+  }
+
+  /** Sends the client's request, which may be a repeat. */
+  void enqueue(Order order) {
+    log(order.key + " is enqueued");
+    WorkRequest<String, String> request = order.contract().request(order.key, "19.99 EUR");
+    Duration delay = order.startTime.minus(now);
+    if (order.startTime.compareTo(now) > 0) {
+      request = request.delay(delay);
+    } else if (!jobIds.containsKey(order.key)) {
+      request = request.retryPolicy(any(POLICIES));
+    }
+    jobIds.put(order.key, queue.enqueueAndCommit(request).workId());
+  }
+
+  boolean exists(Order order, UUID job) {
+    return job.equals(jobIds.get(order.key));
+  }
+
+  void cancel(Order order) {
+    if (!job(order).state().isTerminal() && order.chargesAtCancellation.isEmpty()) {
+      log(order.key + " is canceled");
+      queue.cancel(order.contract(), order.key);
+      order.chargesAtCancellation = OptionalInt.of(order.charges());
+    }
+  }
+
+  void deliverWebhook(Order order) {
+    if (order.charges() > 0 && job(order).state() != WorkState.LEASED) {
+      OutcomeStatus status =
+          queue.complete(
+              order.contract(), order.key, order.receipt(), Evidence.applied(order.receipt()));
+      log(order.key + " gets a webhook: " + status);
+      order.confirmed = true;
+      count("webhooks", 1);
+    }
+  }
+
+  Order order(String key) {
+    return orders.stream().filter(order -> order.key.equals(key)).findAny().orElseThrow();
+  }
+
+  WorkView job(Order order) {
+    return operator.list(WorkFilter.byKey(order.key), 1).get(0);
+  }
+
+  /** Returns all jobs by key. */
+  Map<String, WorkView> jobs() {
+    Map<String, WorkView> jobs = new TreeMap<>();
+    operator.list(WorkFilter.all(), 1_000).forEach(job -> jobs.put(job.key(), job));
+    return jobs;
+  }
+
+  <T> T any(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  void log(String event) {
+    log.add(now + " " + event);
+  }
+
+  void count(String name, long amount) {
+    totals.merge(name, amount, Long::sum);
+  }
+}

@@ -1,0 +1,48 @@
+package dev.handofffence.test.soak;
+
+import dev.handofffence.store.WorkStore;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+
+/** Runs at least one round on a new database. Public so that a {@link Mutation} can load it. */
+public record Simulation(long seed, Duration time) implements Runnable {
+
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  /** Leaves processor time for other work. */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  static long configuredSeed() {
+    return Long.getLong("soak.seed", new Random().nextInt(1_000_000));
+  }
+
+  @Override
+  public void run() {
+    Map<String, Long> totals = new TreeMap<>();
+    try (Database database = new Database()) {
+      WorkStore.of(database.pool).deploy();
+      long start = System.nanoTime();
+      long roundSeed = seed;
+      do {
+        report("round with -Dsoak.seed=" + roundSeed);
+        Shop shop = new Shop(database, new SplittableRandom(roundSeed++).nextLong(), totals);
+        new Round(shop).run();
+        shop.count("rounds", 1);
+        shop.count("simulated days", shop.now.toDays());
+        database.deleteJobs();
+        LockSupport.parkNanos(PAUSE.toNanos());
+      } while (System.nanoTime() - start < time.toNanos());
+    }
+    totals.forEach((name, total) -> report(name + ": " + total));
+  }
+
+  static void report(String line) {
+    System.out.printf("[soak %tT] %s%n", LocalTime.now(ZoneId.systemDefault()), line);
+  }
+}
