@@ -8,11 +8,12 @@ where n.nspname = 'durable'
 ;
 
 -- CatalogSql.DISABLED_PROTECTIONS
-select c.relname as object, 'row-level security is not forced' as note
+select c.relname as object,
+  'row-level security is ' || case when c.relrowsecurity then 'forced on the owner' else 'disabled' end as note
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p')
 where n.nspname = 'durable'
-  and not (c.relrowsecurity and c.relforcerowsecurity)
+  and (not c.relrowsecurity or c.relforcerowsecurity)
   and exists (select from pg_catalog.pg_attribute a
               where a.attrelid = c.oid and a.attname = 'scope_key'
                 and not a.attisdropped)
@@ -26,7 +27,7 @@ union all
 select c.relname, 'security_invoker is off'
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'v'
-where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'all_scopes')
+where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'open_conflict', 'all_scopes', 'all_pauses')
   and not exists (select from pg_catalog.pg_options_to_table(c.reloptions) o
                   where o.option_name = 'security_invoker' and o.option_value::boolean)
 order by 1, 2

@@ -1,3 +1,8 @@
+-- DoctorSql.ANY_CONFLICT
+select durable.open_conflict.work_id
+from durable.open_conflict
+fetch next 1 rows only;
+
 -- DoctorSql.BACKEND
 select pg_backend_pid()::bigint as number;
 
@@ -7,6 +12,23 @@ select count(*) as number,
     - current_setting('superuser_reserved_connections')::bigint as max
 from pg_catalog.pg_stat_activity a
 where a.backend_type = 'client backend'
+;
+
+-- DoctorSql.FOREIGN_LOCKS
+select distinct a.pid::bigint as number, a.usename::text as role_name,
+  coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
+from pg_catalog.pg_locks l
+  join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
+  cross join lateral (select (l.classid::bigint << 32) | l.objid::bigint) as k (key)
+  left join durable.all_scopes s on s.scope_key = k.key
+where l.locktype = 'advisory' and l.objsubid = 1 and l.granted
+  and (k.key = 7521414230330205697 or s.scope_key is not null)
+  and (a.state = 'idle' and a.state_change < now() - interval '1 second' and l.virtualtransaction like '%/0'
+    or not exists (select from pg_catalog.pg_roles r
+                   where pg_catalog.pg_has_role(a.usesysid, r.oid, 'MEMBER')
+                     and pg_catalog.has_schema_privilege(r.oid, 'durable', 'USAGE')))
+order by 1, 3
+limit 10
 ;
 
 -- DoctorSql.OLD_TRANSACTIONS
@@ -51,33 +73,18 @@ order by durable.worker.display_name
 fetch next 10 rows only;
 
 -- DoctorSql.ROLES
-with grants as (
-  select c.relname::text as object, g.grantee, g.privilege_type
+with services as (
+  select g.grantee as oid, a.attname::text as service
   from pg_catalog.pg_namespace n
-    join pg_catalog.pg_class c on c.relnamespace = n.oid
-    cross join lateral pg_catalog.aclexplode(c.relacl) as g
-  where n.nspname = 'durable' and g.grantee <> c.relowner
-  union all
-  select f.proname::text, g.grantee, g.privilege_type
-  from pg_catalog.pg_namespace n
-    join pg_catalog.pg_proc f on f.pronamespace = n.oid
-    cross join lateral pg_catalog.aclexplode(f.proacl) as g
-  where n.nspname = 'durable' and g.grantee <> f.proowner),
-services as (
-  select g.grantee as oid,
-    case when bool_or(g.object = 'completion_event' and g.privilege_type = 'DELETE') then 'runtime'
-      when bool_or(g.object = 'dispatch' and g.privilege_type = 'DELETE') then 'operator'
-      when bool_or(g.object = 'remove_workers') then 'retention'
-      when bool_or(g.object = 'due_completion_event') then 'dispatcher'
-      when bool_or(g.object = 'all_scopes') then 'viewer' end as service
-  from grants g
-  group by g.grantee
+    join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = 'service_role'
+    join pg_catalog.pg_attribute a on a.attrelid = c.oid
+    cross join lateral pg_catalog.aclexplode(a.attacl) as g
+  where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
   union all
   select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
 select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
   current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
 from services s join pg_catalog.pg_roles r on r.oid = s.oid
-where s.service is not null
 order by s.service, r.rolname
 ;
 

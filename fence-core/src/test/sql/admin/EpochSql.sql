@@ -1,5 +1,10 @@
 -- EpochSql.ROTATE[0]
-select pg_catalog.set_config('synchronous_commit', 'on', true);
+select (case
+  when pg_catalog.current_setting('synchronous_commit') in (
+    'on', 'remote_apply'
+  ) then pg_catalog.current_setting('synchronous_commit')
+  else pg_catalog.set_config('synchronous_commit', 'on', true)
+end || pg_catalog.set_config('client_min_messages', 'warning', true));
 
 -- EpochSql.ROTATE[1]
 select durable.lock_exclusively(

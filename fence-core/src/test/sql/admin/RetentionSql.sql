@@ -1,3 +1,17 @@
+-- RetentionSql.ERASE_SCOPE
+select erase_scope.refusal, erase_scope.erased, erase_scope.last_work
+from durable.erase_scope(:scope, cast(:after_work as uuid), :actor, :reason);
+
+-- RetentionSql.ERASE_WORK
+select erase_work.refusal
+from durable.erase_work(
+  :scope,
+  :contract,
+  :key,
+  :actor,
+  :reason
+);
+
 -- RetentionSql.REMOVE_KEYS
 select
   remove_expired_keys.scope,

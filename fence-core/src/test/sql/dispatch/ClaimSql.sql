@@ -1,3 +1,31 @@
+-- ClaimSql.ALLOT
+select
+  allot_claims.provider,
+  allot_claims.quota,
+  allot_claims.reason,
+  allot_claims.all_scopes,
+  allot_claims.wait_seconds
+from durable.allot_claims(cast(
+  :part_contract_key
+  as bigint[]
+), cast(
+  :part_scope_key
+  as bigint[]
+), :limit, :partition_limit);
+
+-- ClaimSql.CHARGE
+select durable.charge_claims(cast(
+  :part_contract_key
+  as bigint[]
+))
+where nullif(
+  coalesce(
+    pg_catalog.current_setting('durable.quotas', true),
+    ''
+  ),
+  ''
+) is not null;
+
 -- ClaimSql.CLAIM
 with
   leased as (
@@ -8,6 +36,7 @@ with
       lease_generation = (durable.dispatch.lease_generation + 1),
       attempt = (durable.dispatch.attempt + 1),
       revision = (durable.dispatch.revision + 1),
+      probe = false,
       leased_at = pg_catalog.clock_timestamp(),
       lease_expires_at = least(
         (pg_catalog.clock_timestamp() + durable.contract.lease_duration),
@@ -58,15 +87,27 @@ with
             and r.rank = part.rank
             and r.due_at >= pg_catalog.to_timestamp(part.start)
             and r.due_at <= pg_catalog.now()
-            and ((least(r.deadline_at, r.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
+            and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
+            and (not exists (select 1 as one
+            from durable.server
+            where durable.server.switchover_until > pg_catalog.clock_timestamp()))
           )
           order by r.due_at
-          fetch next :partition_limit rows only
+          fetch next coalesce(
+            (nullif(
+              coalesce(
+                pg_catalog.current_setting('durable.quotas', true),
+                ''
+              ),
+              ''
+            )::integer[])[part.ordinality],
+            :partition_limit
+          ) rows only
           for update skip locked
         ) as r
       fetch next :limit rows only)))
       and durable.contract.contract_key = durable.dispatch.contract_key
-      and ((least(durable.dispatch.deadline_at, durable.dispatch.start_deadline_at) <= pg_catalog.clock_timestamp()) is not true)
+      and ((least(durable.dispatch.deadline_at, durable.dispatch.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
     )
     returning
       durable.dispatch.scope_key,
@@ -117,6 +158,7 @@ select
   job.payload,
   job.fingerprint,
   job.idempotency_key,
+  job.provider_key,
   job.headers,
   pg_catalog.date_part(
     'epoch',
@@ -125,7 +167,12 @@ select
 from
   leased,
   lateral (
-    select durable.work.payload, durable.work.fingerprint, durable.work.idempotency_key, durable.work.headers
+    select
+      durable.work.payload,
+      durable.work.fingerprint,
+      durable.work.idempotency_key,
+      durable.work.provider_key,
+      durable.work.headers
     from durable.work
     where (
       durable.work.scope_key = leased.scope_key

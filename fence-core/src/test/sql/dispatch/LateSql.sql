@@ -4,14 +4,11 @@ with
     select
       durable.permit.lease_generation,
       (
-        (
-          cast(durable.permit.state as varchar) = :permit_state
-          and coalesce(durable.permit.code, '') = :code
-        )
-        or (
-          :permit_state = 'applied'
-          and coalesce(durable.permit.code, '') = 'succeeded_after_deadline'
-        )
+        cast(
+          coalesce(durable.permit.reported_state, durable.permit.state)
+          as varchar
+        ) = :permit_state
+        and coalesce(durable.permit.code, '') = :code
       ) as is_duplicate,
       (
         durable.permit.state = cast('unresolved' as durable.permit_state)
@@ -40,9 +37,9 @@ with
   settled as (
     update durable.permit
     set
+      reported_state = coalesce(durable.permit.reported_state, durable.permit.state),
       state = cast('no_effect' as durable.permit_state),
-      settled_at = pg_catalog.clock_timestamp(),
-      code = :code
+      resolved_at = pg_catalog.clock_timestamp()
     from own_permit
     where (
       durable.permit.scope_key = :scope_key
@@ -66,19 +63,32 @@ with
       own_permit.lease_generation,
       cast(:work_id as uuid),
       'late_outcome',
-      case
-        when :code = '' then 'succeeded'
-        else :code
-      end
+      :code
     from own_permit
-    where not (own_permit.is_duplicate)
+    where (
+      not (own_permit.is_duplicate)
+      and not (:was_accepted)
+      and not exists (
+        select 1 as one
+        from durable.work_event
+        where (
+          durable.work_event.scope_key = :scope_key
+          and durable.work_event.work_id = cast(:work_id as uuid)
+          and durable.work_event.lease_generation = :generation
+          and durable.work_event.event = 'late_outcome'
+        )
+      )
+    )
     returning durable.work_event.work_id
   )
 select
   own_permit.is_duplicate,
   coalesce(
     (
-      select cast(durable.dispatch.state as varchar)
+      select coalesce(
+        cast(durable.dispatch.reason as varchar),
+        cast(durable.dispatch.state as varchar)
+      )
       from durable.dispatch
       where (
         durable.dispatch.scope_key = :scope_key

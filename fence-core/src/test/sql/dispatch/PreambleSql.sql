@@ -10,7 +10,13 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true),
-  pg_catalog.set_config('synchronous_commit', 'on', true);
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  durable.check_server();
 
 -- PreambleSql.ENTER_BLOCKING
 select
@@ -24,8 +30,14 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true),
-  pg_catalog.set_config('synchronous_commit', 'on', true),
-  pg_catalog.set_config('lock_timeout', :lock_timeout, true);
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.set_config('lock_timeout', :lock_timeout, true),
+  durable.check_server();
 
 -- PreambleSql.ENTER_WITHOUT_FLUSH
 select
@@ -39,4 +51,5 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true),
-  pg_catalog.set_config('synchronous_commit', 'off', true);
+  pg_catalog.set_config('synchronous_commit', 'off', true),
+  durable.check_server();

@@ -47,7 +47,7 @@ with
               r.state = cast('leased' as durable.dispatch_state)
               and r.lease_owner = cast(:owner as uuid)
             )) is true)
-            and ((r.deadline_at <= pg_catalog.clock_timestamp()) is not true)
+            and ((r.has_outcome) is not true)
           )
           for update skip locked
         ) as r

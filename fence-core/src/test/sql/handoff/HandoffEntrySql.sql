@@ -1,64 +1,22 @@
--- HandoffEntrySql.BEGINNING_AND_ENTRY[0]
-SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+-- HandoffEntrySql.CALLER_ENTRY[0]
+SAVEPOINT durable_op;
 
--- HandoffEntrySql.BEGINNING_AND_ENTRY[1]
-select
-  pg_catalog.set_config('synchronous_commit', 'on', true),
-  pg_catalog.set_config(
-    'lock_timeout',
-    coalesce(
-      nullif(:lock_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('lock_timeout'),
-        '0'
-      ),
-      '10000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'statement_timeout',
-    coalesce(
-      nullif(:statement_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('statement_timeout'),
-        '0'
-      ),
-      '30000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'idle_in_transaction_session_timeout',
-    coalesce(
-      nullif(:idle_in_transaction_session_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('idle_in_transaction_session_timeout'),
-        '0'
-      ),
-      '60000'
-    ),
-    true
-  );
-
--- HandoffEntrySql.BEGINNING_AND_ENTRY[2]: HandoffEntrySql.SAVEPOINT
--- HandoffEntrySql.BEGINNING_AND_ENTRY[3]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.BEGINNING_AND_ENTRY[4]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.BEGINNING_AND_ENTRY[5]: HandoffRowsSql.LOCK
--- HandoffEntrySql.BEGINNING_AND_ENTRY[6]
+-- HandoffEntrySql.CALLER_ENTRY[1]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
+-- HandoffEntrySql.CALLER_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.CALLER_ENTRY[3]: HandoffEntrySql.LOCK_ROWS
+-- HandoffEntrySql.CALLER_ENTRY[4]
 SAVEPOINT durable_cb;
 
--- HandoffEntrySql.BEGINNING_AND_ENTRY[7]: HandoffEntrySql.MARK_CALLBACK
+-- HandoffEntrySql.CALLER_ENTRY[5]
+with
+  recorded as (
+    insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
+    select :scope_key, cast(:work_id as uuid), :lease_generation, :handoff_id
+    returning 1
+  )
+select pg_catalog.set_config('durable.handoff', :mark, true) as mark;
 
--- HandoffEntrySql.ENTRY[0]: HandoffEntrySql.SAVEPOINT
--- HandoffEntrySql.ENTRY[1]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.ENTRY[3]: HandoffRowsSql.LOCK
--- HandoffEntrySql.ENTRY[4]: HandoffEntrySql.BEGINNING_AND_ENTRY[6]
--- HandoffEntrySql.ENTRY[5]: HandoffEntrySql.MARK_CALLBACK
-
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[0]: HandoffEntrySql.SAVEPOINT
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[1]
+-- HandoffEntrySql.FRAMEWORK_ENTRY[0]
 select
   pg_catalog.set_config(
     'lock_timeout',
@@ -97,17 +55,165 @@ select
     true
   );
 
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[2]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[3]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[4]: HandoffRowsSql.LOCK
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[5]: HandoffEntrySql.BEGINNING_AND_ENTRY[6]
--- HandoffEntrySql.ENTRY_WITH_TIMEOUTS[6]: HandoffEntrySql.MARK_CALLBACK
+-- HandoffEntrySql.FRAMEWORK_ENTRY[1]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
+-- HandoffEntrySql.FRAMEWORK_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.FRAMEWORK_ENTRY[3]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
 
--- HandoffEntrySql.LOCKS[0]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.LOCKS[1]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.LOCKS[2]: HandoffRowsSql.LOCK
--- HandoffEntrySql.LOCKS[3]: HandoffEntrySql.BEGINNING_AND_ENTRY[6]
--- HandoffEntrySql.LOCKS[4]: HandoffEntrySql.MARK_CALLBACK
+-- HandoffEntrySql.LIBRARY_ENTRY[0]
+SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+
+-- HandoffEntrySql.LIBRARY_ENTRY[1]: HandoffEntrySql.FRAMEWORK_ENTRY[0]
+-- HandoffEntrySql.LIBRARY_ENTRY[2]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
+-- HandoffEntrySql.LIBRARY_ENTRY[3]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.LIBRARY_ENTRY[4]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
+
+-- HandoffEntrySql.LOCK_ROWS
+select case
+  when s.disabled_at is not null then 'SCOPE_DISABLED'
+  when w.work_id is null then 'WORK_NOT_FOUND'
+  when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
+  when d.is_ours is null then 'DISPATCH_ABSENT'
+  when d.is_ours = false then 'CLAIM_LOST'
+  when p.state is null then 'PERMIT_ABSENT'
+  when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
+  when d.confirmed then 'EFFECT_CONFIRMED'
+  when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
+  when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
+  when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
+end as refusal
+from (
+  select durable.scope.disabled_at
+  from durable.scope
+  where (
+    durable.scope.scope_key = :scope_key
+    and pg_catalog.current_setting('durable.handoff') <> ''
+  )
+) as s
+  left outer join lateral (
+    select durable.work.work_id, durable.work.final_state
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = case
+        when s.disabled_at is null then cast(:work_id as uuid)
+      end
+    )
+    for no key update
+  ) as w
+    on true
+  left outer join lateral (
+    select
+      (
+        durable.dispatch.state = cast('leased' as durable.dispatch_state)
+        and durable.dispatch.lease_generation = :lease_generation
+        and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
+        and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
+      ) as is_ours,
+      durable.dispatch.confirmed,
+      durable.dispatch.cancel_requested_at,
+      durable.dispatch.lease_expires_at,
+      durable.dispatch.deadline_at
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = case
+        when w.final_state is null then w.work_id
+      end
+    )
+    for key share
+  ) as d
+    on true
+  left outer join lateral (
+    select durable.permit.state
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = case
+        when d.is_ours then cast(:work_id as uuid)
+      end
+      and durable.permit.lease_generation = :lease_generation
+    )
+    for no key update
+  ) as p
+    on true;
+
+-- HandoffEntrySql.LOCK_ROWS_AND_RECORD
+with
+  recorded as (
+    insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
+    select :scope_key, cast(:work_id as uuid), :lease_generation, :handoff_id
+    returning 1
+  )
+select
+  case
+    when s.disabled_at is not null then 'SCOPE_DISABLED'
+    when w.work_id is null then 'WORK_NOT_FOUND'
+    when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
+    when d.is_ours is null then 'DISPATCH_ABSENT'
+    when d.is_ours = false then 'CLAIM_LOST'
+    when p.state is null then 'PERMIT_ABSENT'
+    when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
+    when d.confirmed then 'EFFECT_CONFIRMED'
+    when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
+    when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
+    when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
+  end as refusal,
+  pg_catalog.set_config('durable.handoff', :mark, true) as mark
+from (
+  select durable.scope.disabled_at
+  from durable.scope
+  where (
+    durable.scope.scope_key = :scope_key
+    and pg_catalog.current_setting('durable.handoff') <> ''
+  )
+) as s
+  left outer join lateral (
+    select durable.work.work_id, durable.work.final_state
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = case
+        when s.disabled_at is null then cast(:work_id as uuid)
+      end
+    )
+    for no key update
+  ) as w
+    on true
+  left outer join lateral (
+    select
+      (
+        durable.dispatch.state = cast('leased' as durable.dispatch_state)
+        and durable.dispatch.lease_generation = :lease_generation
+        and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
+        and cast(durable.dispatch.epoch_no as varchar) = pg_catalog.current_setting('durable.handoff')
+      ) as is_ours,
+      durable.dispatch.confirmed,
+      durable.dispatch.cancel_requested_at,
+      durable.dispatch.lease_expires_at,
+      durable.dispatch.deadline_at
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = case
+        when w.final_state is null then w.work_id
+      end
+    )
+    for key share
+  ) as d
+    on true
+  left outer join lateral (
+    select durable.permit.state
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = case
+        when d.is_ours then cast(:work_id as uuid)
+      end
+      and durable.permit.lease_generation = :lease_generation
+    )
+    for no key update
+  ) as p
+    on true;
 
 -- HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
 select
@@ -127,20 +233,6 @@ where (
   and durable.store.min_writer_version <= durable.store.schema_version
 );
 
--- HandoffEntrySql.MARK_CALLBACK
-select
-  cast(
-    cast(durable.permit.xmax as varchar)
-    as bigint
-  ) as last_locker,
-  pg_catalog.set_config('durable.handoff', :mark, true) as mark
-from durable.permit
-where (
-  durable.permit.scope_key = :scope_key
-  and durable.permit.work_id = cast(:work_id as uuid)
-  and durable.permit.lease_generation = :lease_generation
-);
-
 -- HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
 select
   coalesce(
@@ -154,7 +246,6 @@ select
   current_user as role_name,
   pg_catalog.current_setting('search_path') as path,
   pg_catalog.current_setting('transaction_read_only') as read_only,
-  pg_catalog.current_setting('synchronous_commit') as synchronous,
   cast(
     cast(
       pg_catalog.pg_current_xact_id()
@@ -177,6 +268,3 @@ select
   end) as epoch_lock,
   pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
   pg_catalog.set_config('durable.handoff', '', true) as no_marker;
-
--- HandoffEntrySql.SAVEPOINT
-SAVEPOINT durable_op;

@@ -51,13 +51,68 @@ select
     :prior_scopes,
     (:prior_scopes <> '')
   ),
-  pg_catalog.set_config('durable.handoff', :prior_marker, true);
+  pg_catalog.set_config('durable.handoff', :prior_marker, true),
+  case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end;
 
 -- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[2]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.CHECK_AND_COMMIT[3]: HandoffExitSql.RELEASE_OPERATION
--- HandoffExitSql.CHECK_AND_COMMIT[4]
+-- HandoffExitSql.CHECK_AND_COMMIT[1]
+select
+  (1 / case
+    when (
+      (
+        select (
+          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
+          and (
+            durable.dispatch.deadline_at is null
+            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
+          )
+        )
+        from durable.dispatch
+        where (
+          durable.dispatch.scope_key = :scope_key
+          and durable.dispatch.work_id = cast(:work_id as uuid)
+        )
+      )
+      and coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+      and coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) = :mark
+      and current_user = :user
+      and pg_catalog.current_setting('search_path') = :search_path
+      and pg_catalog.current_setting('transaction_read_only') = 'off'
+      and cast(
+        cast(
+          pg_catalog.pg_current_xact_id()
+          as varchar
+        )
+        as bigint
+      ) = :transaction_id
+    ) then 1
+    else 0
+  end),
+  pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (:prior_scopes <> '')
+  ),
+  pg_catalog.set_config('durable.handoff', :prior_marker, true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- HandoffExitSql.CHECK_AND_COMMIT[2]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK
@@ -71,6 +126,9 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.RESTORE
 -- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
+
+-- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK
+-- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
@@ -91,7 +149,6 @@ select
   current_user as role_name,
   pg_catalog.current_setting('search_path') as path,
   pg_catalog.current_setting('transaction_read_only') as read_only,
-  pg_catalog.current_setting('synchronous_commit') as synchronous,
   cast(
     cast(
       pg_catalog.pg_current_xact_id()
@@ -103,11 +160,6 @@ select
     pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
     pg_catalog.current_setting('idle_in_transaction_session_timeout')
   )) as unbounded;
-
--- HandoffExitSql.READ_STORE_AND_ROLLBACK[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.READ_STORE_AND_ROLLBACK[1]: StoreSql.READ
--- HandoffExitSql.READ_STORE_AND_ROLLBACK[2]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.READ_STORE_AND_ROLLBACK[3]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.READ_TIME_REFUSAL
 select case
@@ -150,11 +202,6 @@ select
       and durable.permit.lease_generation = :lease_generation
     )
   ) > 0) as permit;
-
--- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[1]: HandoffExitSql.READ_VISIBILITY
--- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[2]: HandoffExitSql.BACK_TO_OPERATION
--- HandoffExitSql.READ_VISIBILITY_AND_ROLLBACK[3]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
 -- HandoffExitSql.REFUSE[1]: HandoffExitSql.READ_TIME_REFUSAL

@@ -1,6 +1,6 @@
 -- HandoffSessionSql.CALLBACK_SAVEPOINT.release: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffSessionSql.CALLBACK_SAVEPOINT.rollback: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffSessionSql.CALLBACK_SAVEPOINT.set: HandoffEntrySql.BEGINNING_AND_ENTRY[6]
+-- HandoffSessionSql.CALLBACK_SAVEPOINT.set: HandoffEntrySql.CALLER_ENTRY[4]
 -- HandoffSessionSql.CHECK_SAVEPOINT.release
 RELEASE SAVEPOINT durable_check;
 
@@ -8,4 +8,4 @@ RELEASE SAVEPOINT durable_check;
 -- HandoffSessionSql.CHECK_SAVEPOINT.set: HandoffExitSql.SET_CHECK
 -- HandoffSessionSql.OPERATION_SAVEPOINT.release: HandoffExitSql.RELEASE_OPERATION
 -- HandoffSessionSql.OPERATION_SAVEPOINT.rollback: HandoffExitSql.BACK_TO_OPERATION
--- HandoffSessionSql.OPERATION_SAVEPOINT.set: HandoffEntrySql.SAVEPOINT
+-- HandoffSessionSql.OPERATION_SAVEPOINT.set: HandoffEntrySql.CALLER_ENTRY[0]

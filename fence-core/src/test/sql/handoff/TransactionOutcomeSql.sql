@@ -1,30 +1,70 @@
--- TransactionOutcomeSql.IDENTIFY[0]: StoreSql.READ
--- TransactionOutcomeSql.IDENTIFY[1]: TransactionOutcomeSql.READ_RECOVERY
+-- TransactionOutcomeSql.PREAMBLE
+select
+  pg_catalog.set_config('durable.scopes', :scopes, true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
 
--- TransactionOutcomeSql.QUERY[0]
-select pg_catalog.set_config('durable.scopes', :scopes, true);
+-- TransactionOutcomeSql.READ_PERMIT
+select
+  durable.permit.state,
+  case
+    when pg_catalog.current_setting('synchronous_standby_names') <> '' then (
+      select 1 as one
+      from durable.work
+      where (
+        durable.work.scope_key = :scope_key
+        and durable.work.work_id = cast(:work_id as uuid)
+      )
+      for key share
+    )
+  end as barrier
+from durable.handoff, durable.permit
+where (
+  durable.handoff.scope_key = :scope_key
+  and durable.handoff.work_id = cast(:work_id as uuid)
+  and durable.handoff.lease_generation = :lease_generation
+  and durable.handoff.handoff_id = :handoff_id
+  and durable.permit.scope_key = :scope_key
+  and durable.permit.work_id = cast(:work_id as uuid)
+  and durable.permit.lease_generation = :lease_generation
+  and (
+    select durable.store.epoch_no
+    from durable.store
+    where (
+      durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )
+  ) is not null
+);
 
--- TransactionOutcomeSql.QUERY[1]: TransactionOutcomeSql.READ_STATUS
-
--- TransactionOutcomeSql.READ_RECOVERY
-select pg_catalog.pg_is_in_recovery() as in_recovery;
+-- TransactionOutcomeSql.READ_RECORDS
+select durable.handoff.handoff_id
+from durable.handoff
+where (
+  durable.handoff.scope_key = :scope_key
+  and durable.handoff.work_id = cast(:work_id as uuid)
+  and durable.handoff.lease_generation = :lease_generation
+)
+fetch next 1 rows only;
 
 -- TransactionOutcomeSql.READ_STATUS
-select
-  pg_catalog.pg_xact_status(:transaction_id::text::xid8) as status,
-  pg_catalog.pg_xact_status(:handoff_id::text::xid8) as handoff_status,
-  coalesce(
-    (
-      select cast(
-        cast(durable.permit.xmax as varchar)
-        as bigint
-      ) as last_locker
-      from durable.permit
-      where (
-        durable.permit.scope_key = :scope_key
-        and durable.permit.work_id = cast(:work_id as uuid)
-        and durable.permit.lease_generation = :lease_generation
-      )
-    ),
-    -1
-  ) as last_locker;
+select pg_catalog.pg_xact_status(:transaction_id::text::xid8) as status;
+
+-- TransactionOutcomeSql.VERIFY[0]: TransactionOutcomeSql.PREAMBLE
+-- TransactionOutcomeSql.VERIFY[1]: TransactionOutcomeSql.READ_PERMIT

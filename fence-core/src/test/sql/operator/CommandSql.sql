@@ -1,8 +1,14 @@
 -- CommandSql.BEGIN[0]
 select
   pg_catalog.set_config('lock_timeout', '10s', true),
-  pg_catalog.set_config('synchronous_commit', 'on', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  durable.check_server(),
   pg_catalog.set_config(
     'durable.scopes',
     '{' || :scope_key || '}',
@@ -16,15 +22,6 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true);
-
--- CommandSql.BEGIN_CALLERS[0]
-select
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.set_config(
-    'durable.scopes',
-    '{' || :scope_key || '}',
-    true
-  );
 
 -- CommandSql.COUNT[0]: SearchSql.PREAMBLE
 -- CommandSql.COUNT[1]: CommandSql.COUNT_CHANGED
@@ -101,7 +98,10 @@ from unnest(cast(
 -- CommandSql.SCOPE_STATE
 select durable.scope.disabled_at
 from durable.scope
-where durable.scope.scope_key = :scope_key;
+where (
+  durable.scope.scope_key = :scope_key
+  and durable.scope.scope_id = :scope_id
+);
 
 -- CommandSql.VALIDATE_JSON
 select pg_catalog.pg_input_is_valid(:text, 'json') as valid_json;

@@ -9,14 +9,29 @@ with
         select durable.store.epoch_no
         from durable.store
       ) as epoch_no,
+      durable.dispatch.lease_generation,
       durable.dispatch.state,
       durable.dispatch.attempt,
+      durable.dispatch.probe,
       durable.dispatch.lost_lease_count,
       durable.dispatch.decode_failure_count,
       durable.dispatch.due_at,
       durable.dispatch.reconcile_at,
       durable.dispatch.deadline_at,
-      durable.dispatch.start_deadline_at,
+      durable.dispatch.leased_at,
+      case
+        when :decision = 'rescheduled' then cast(:start_time as timestamp with time zone)
+        when not (
+          :decision = 'retried'
+          and durable.dispatch.state = cast('ready' as durable.dispatch_state)
+          and durable.dispatch.epoch_no = (
+            select durable.store.epoch_no
+            from durable.store
+          )
+        ) then durable.dispatch.not_before
+      end as not_before,
+      durable.dispatch.retry_until,
+      durable.dispatch.repeat_until,
       case
         when :decision = 'canceled' then coalesce(
           durable.dispatch.cancel_requested_at,
@@ -24,6 +39,8 @@ with
         )
         else durable.dispatch.cancel_requested_at
       end as cancel_requested_at,
+      durable.dispatch.has_outcome,
+      durable.dispatch.confirmed,
       (
         durable.dispatch.ambiguous
         or (
@@ -35,7 +52,9 @@ with
         )
       ) as ambiguous,
       :decision as exit,
-      cast(:kind as text) as code,
+      :code as code,
+      cast(null as text) as reference,
+      (pg_catalog.clock_timestamp() + make_interval(secs => cast(:timeout_seconds as double precision))) as pending_until,
       (cast(
         :result
         as bytea[]
@@ -69,23 +88,33 @@ with
       (
         locked.state = cast('leased' as durable.dispatch_state)
         and not (
+          locked.exit in ('lost')
+          and locked.code = 'lease_expired_before_handoff'
+        )
+        and not (
           locked.exit in (
-            'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable'
+            'retry', 'no_effect', 'rejected'
           )
-          or (
-            locked.exit in ('succeeded')
-            and ((locked.deadline_at <= locked.now) is not true)
+          or locked.exit in (
+            'claim_released', 'postponed', 'snoozed', 'throttled', 'unavailable'
           )
+          or locked.exit in ('succeeded')
         )
       ) as outcome_unknown,
       case
         when (
           locked.exit in (
-            'claim_released', 'postponed', 'unavailable'
+            'claim_released', 'postponed', 'snoozed', 'throttled', 'unavailable'
           )
           or (
             locked.exit in ('lost')
             and locked.lost_lease_count < 100
+          )
+          or (
+            locked.exit in (
+              'retry', 'unknown'
+            )
+            and locked.probe
           )
         ) then (locked.attempt - 1)
         when locked.exit in ('retried') then least(
@@ -102,6 +131,10 @@ with
           durable.contract.max_attempts,
           durable.contract.retry_initial,
           durable.contract.retry_maximum,
+          durable.contract.retry_jitter,
+          durable.contract.max_age,
+          durable.contract.idempotency_window,
+          durable.contract.attempt_timeout,
           durable.contract.lease_duration,
           durable.contract.attempt_offsets
         from durable.contract
@@ -113,7 +146,15 @@ with
     select
       facts.*,
       (
-        not (facts.exit in ('not_applied'))
+        not (
+          facts.exit in (
+            'not_applied', 'failed'
+          )
+          or (
+            facts.exit in ('rejected')
+            and facts.provider_safety = cast('provider_keyed' as durable.provider_safety)
+          )
+        )
         and (
           facts.ambiguous
           or facts.outcome_unknown
@@ -122,16 +163,16 @@ with
       case
         when (
           facts.exit in (
-            'retry', 'unknown', 'succeeded'
+            'retry', 'unknown'
           )
           and facts.attempt_offsets is not null
         ) then (select min(facts.enqueued_at + make_interval(secs => slot.micros / 1e6)) from unnest(facts.attempt_offsets) with ordinality as slot (micros, number) where slot.number > facts.attempts_used and facts.enqueued_at + make_interval(secs => slot.micros / 1e6) > facts.now)
         when (
           facts.exit in (
-            'retry', 'unknown', 'succeeded'
+            'retry', 'unknown'
           )
           or facts.exit in ('lost')
-        ) then (facts.now + make_interval(secs => least(
+        ) then (facts.now + make_interval(secs => (least(
           pg_catalog.date_part('epoch', facts.retry_maximum),
           (pg_catalog.date_part('epoch', facts.retry_initial) * pg_catalog.power(
             cast(2E0 as double precision),
@@ -146,7 +187,7 @@ with
               40
             )
           ))
-        )))
+        ) * (cast(1E0 as double precision) - (facts.retry_jitter * pg_catalog.random())))))
         when facts.exit in ('postponed') then (facts.now + make_interval(secs => cast(5E0 as double precision)))
         when facts.exit in ('unavailable') then (facts.now + make_interval(secs => least(
           cast(6E1 as double precision),
@@ -161,7 +202,7 @@ with
             )
           )
         )))
-        else facts.now
+        else greatest(facts.now, facts.not_before)
       end as retry_at
     from facts
   ),
@@ -173,8 +214,15 @@ with
           evaluated.exit in (
             'succeeded', 'applied'
           )
-          and not (evaluated.outcome_unknown)
+          or evaluated.confirmed
         ) then 'succeeded'
+        when evaluated.exit in (
+          'pending', 'accepted'
+        ) then 'awaiting_outcome'
+        when (
+          evaluated.exit in ('failed')
+          and not (evaluated.cancel_requested_at is not null)
+        ) then 'failed'
         when (
           evaluated.disabled
           and not (evaluated.cancel_requested_at is not null)
@@ -186,16 +234,44 @@ with
         ) then 'contract_unavailable'
         when (
           evaluated.attempts_used < evaluated.max_attempts
-          and ((evaluated.retry_at < coalesce(least(evaluated.deadline_at, evaluated.start_deadline_at), 'infinity')))
+          and not (((
+            (
+              evaluated.state = cast('leased' as durable.dispatch_state)
+              and evaluated.attempts_used = evaluated.attempt
+              and evaluated.retry_at >= coalesce(
+                (evaluated.retry_until + make_interval(secs => pg_catalog.date_part(
+                  'epoch',
+                  (evaluated.leased_at - evaluated.due_at)
+                ))),
+                (evaluated.leased_at + evaluated.max_age)
+              )
+            )
+            or (
+              evaluated.exit in ('not_applied')
+              and evaluated.due_at >= evaluated.retry_until
+            )
+          )) is true)
+          and ((evaluated.retry_at < coalesce(evaluated.deadline_at, 'infinity')))
           and not (
             evaluated.cancel_requested_at is not null
             or evaluated.exit in (
-              'no_effect', 'canceled'
+              'no_effect', 'rejected', 'reconcile', 'canceled', 'failed'
             )
             or (
               evaluated.next_ambiguous
               and (
                 evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+                or ((evaluated.retry_at >= case
+                  when evaluated.next_ambiguous then coalesce(
+                    evaluated.repeat_until,
+                    (coalesce(
+                      case
+                        when not (evaluated.ambiguous) then evaluated.leased_at
+                      end,
+                      evaluated.enqueued_at
+                    ) + make_interval(secs => (pg_catalog.date_part('epoch', evaluated.idempotency_window) - pg_catalog.date_part('epoch', evaluated.attempt_timeout))))
+                  )
+                end) is true)
                 or evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
               )
             )
@@ -207,12 +283,26 @@ with
         ) then 'ready'
         when (
           evaluated.next_ambiguous
-          and evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+          and (
+            evaluated.provider_safety = cast('reconcile_before_retry' as durable.provider_safety)
+            or ((evaluated.retry_at >= case
+              when evaluated.next_ambiguous then coalesce(
+                evaluated.repeat_until,
+                (coalesce(
+                  case
+                    when not (evaluated.ambiguous) then evaluated.leased_at
+                  end,
+                  evaluated.enqueued_at
+                ) + make_interval(secs => (pg_catalog.date_part('epoch', evaluated.idempotency_window) - pg_catalog.date_part('epoch', evaluated.attempt_timeout))))
+              )
+            end) is true)
+          )
         ) then 'reconciliation_required'
         when (
           evaluated.next_ambiguous
           and evaluated.provider_safety = cast('manual_resolution' as durable.provider_safety)
         ) then 'manual_resolution'
+        when evaluated.exit in ('reconcile') then 'reconciliation_required'
         when evaluated.next_ambiguous then 'ambiguous_outcome'
         when evaluated.cancel_requested_at is not null then 'canceled'
         when (
@@ -234,18 +324,19 @@ with
         when not (decided.next = 'ready') then cast(decided.next as durable.suspend_reason)
       end,
       due_at = case
+        when decided.exit in (
+          'pending', 'accepted'
+        ) then decided.pending_until
         when (
-          (
-            decided.exit in (
-              'claim_released', 'released'
-            )
-            and decided.next = 'ready'
+          decided.state = cast('suspended' as durable.dispatch_state)
+          and not (decided.next = 'ready')
+        ) then least(decided.due_at, decided.now)
+        when (
+          decided.exit in (
+            'claim_released', 'released'
           )
-          or (
-            decided.state = cast('suspended' as durable.dispatch_state)
-            and not (decided.next = 'ready')
-          )
-        ) then decided.due_at
+          and decided.next = 'ready'
+        ) then greatest(decided.due_at, decided.not_before)
         when decided.next = 'ready' then decided.retry_at
         else decided.now
       end,
@@ -254,10 +345,15 @@ with
           decided.next_ambiguous
           and not (decided.next = 'ready')
           and not (decided.provider_safety = cast('manual_resolution' as durable.provider_safety))
-        ) then coalesce(
-          decided.reconcile_at,
-          (decided.now + greatest(decided.retry_initial, decided.lease_duration))
-        )
+        ) then case
+          when decided.exit in (
+            'pending', 'accepted'
+          ) then decided.pending_until
+          else coalesce(
+            decided.reconcile_at,
+            (decided.now + greatest(decided.retry_initial, decided.lease_duration))
+          )
+        end
       end,
       reconcile_count = case
         when decided.next = 'ready' then 0
@@ -279,7 +375,48 @@ with
       end,
       ambiguous = decided.next_ambiguous,
       cancel_requested_at = decided.cancel_requested_at,
-      start_deadline_at = decided.start_deadline_at,
+      not_before = decided.not_before,
+      retry_until = case
+        when (
+          decided.state = cast('leased' as durable.dispatch_state)
+          and decided.attempts_used = decided.attempt
+        ) then coalesce(
+          (decided.retry_until + make_interval(secs => pg_catalog.date_part(
+            'epoch',
+            (decided.leased_at - decided.due_at)
+          ))),
+          (decided.leased_at + decided.max_age)
+        )
+        when decided.exit in ('retried') then null
+        when decided.exit in (
+          'claim_released', 'released'
+        ) then decided.retry_until
+        when decided.exit in ('not_applied') then (decided.retry_until + make_interval(secs => greatest(
+          (pg_catalog.date_part(
+            'epoch',
+            (decided.retry_at - decided.due_at)
+          ) - pg_catalog.date_part(
+            'epoch',
+            greatest(decided.retry_initial, decided.lease_duration)
+          )),
+          cast(0E0 as double precision)
+        )))
+        else (decided.retry_until + make_interval(secs => pg_catalog.date_part(
+          'epoch',
+          (decided.retry_at - decided.due_at)
+        )))
+      end,
+      repeat_until = case
+        when decided.next_ambiguous then coalesce(
+          decided.repeat_until,
+          (coalesce(
+            case
+              when not (decided.ambiguous) then decided.leased_at
+            end,
+            decided.enqueued_at
+          ) + make_interval(secs => (pg_catalog.date_part('epoch', decided.idempotency_window) - pg_catalog.date_part('epoch', decided.attempt_timeout))))
+        )
+      end,
       lease_owner = cast(null as uuid),
       leased_at = null,
       lease_expires_at = null
@@ -297,16 +434,14 @@ with
       durable.dispatch.lease_generation,
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
+      durable.dispatch.not_before,
       decided.state,
       decided.ordinality,
       decided.exit,
-      case
-        when (
-          decided.exit in ('succeeded')
-          and decided.outcome_unknown
-        ) then 'succeeded_after_deadline'
-        else decided.code
-      end as code,
+      decided.code,
+      decided.reference,
+      decided.provider_safety,
+      decided.epoch_no,
       decided.result,
       decided.now,
       decided.outcome_unknown,
@@ -328,16 +463,14 @@ with
       durable.dispatch.lease_generation,
       durable.dispatch.revision,
       durable.dispatch.deadline_at,
+      durable.dispatch.not_before,
       decided.state,
       decided.ordinality,
       decided.exit,
-      case
-        when (
-          decided.exit in ('succeeded')
-          and decided.outcome_unknown
-        ) then 'succeeded_after_deadline'
-        else decided.code
-      end as code,
+      decided.code,
+      decided.reference,
+      decided.provider_safety,
+      decided.epoch_no,
       decided.result,
       decided.now,
       decided.outcome_unknown,
@@ -357,7 +490,11 @@ with
       finished_at = output.now,
       revision = (output.revision + 1),
       code = output.code,
-      deadline_at = output.deadline_at
+      rejected = (output.exit in (
+        'rejected', 'failed'
+      )),
+      deadline_at = output.deadline_at,
+      not_before = output.not_before
     from output
     where (
       (durable.work.scope_key = any (array [output.scope_key]))
@@ -368,64 +505,52 @@ with
     )
     returning durable.work.work_id
   ),
-  suspension_event as (
-    insert into durable.work_event (
-      recorded_at,
-      scope_key,
-      lease_generation,
-      work_id,
-      event,
-      code,
-      reason
-    )
-    select
-      output.now,
-      output.scope_key,
-      output.lease_generation,
-      output.work_id,
-      'suspended',
-      output.code,
-      output.next
-    from output
-    where (
-      output.exit in (
-        'succeeded', 'retry', 'no_effect', 'claim_released', 'postponed', 'unavailable',
-        'unknown', 'lost', 'expired'
-      )
-      and not (output.next in (
-        'succeeded', 'failed', 'canceled'
-      ))
-      and not (output.next = 'ready')
-    )
-    returning durable.work_event.work_id
-  ),
-  settled as (
+  resolved as (
     update durable.permit
     set
+      reported_state = coalesce(durable.permit.reported_state, durable.permit.state),
       state = case
-        when output.exit = 'not_applied' then cast('no_effect' as durable.permit_state)
-        else cast('applied' as durable.permit_state)
+        when (
+          output.next = 'succeeded'
+          and not (output.exit in ('succeeded'))
+          and not (output.outcome_unknown)
+        ) then cast('applied' as durable.permit_state)
+        else cast('no_effect' as durable.permit_state)
       end,
-      settled_at = output.now,
-      code = output.code,
+      resolved_at = output.now,
       result = output.result
     from output
     where (
-      (durable.permit.scope_key = any (array [output.scope_key]))
+      (
+        (
+          output.next = 'succeeded'
+          and not (output.exit in ('succeeded'))
+          and not (output.outcome_unknown)
+        )
+        or output.exit in (
+          'not_applied', 'failed'
+        )
+        or (
+          output.exit in ('rejected')
+          and output.provider_safety = cast('provider_keyed' as durable.provider_safety)
+        )
+      )
+      and (durable.permit.scope_key = any (array [output.scope_key]))
       and durable.permit.work_id = output.work_id
       and durable.permit.state = cast('unresolved' as durable.permit_state)
       and (
-        output.exit = 'not_applied'
-        or (
-          output.exit = 'applied'
-          and durable.permit.lease_generation = (
-            select max(other.lease_generation)
-            from durable.permit as other
-            where (
-              other.scope_key = durable.permit.scope_key
-              and other.work_id = durable.permit.work_id
-              and other.state = cast('unresolved' as durable.permit_state)
-            )
+        not (
+          output.next = 'succeeded'
+          and not (output.exit in ('succeeded'))
+          and not (output.outcome_unknown)
+        )
+        or durable.permit.lease_generation = (
+          select max(other.lease_generation)
+          from durable.permit as other
+          where (
+            other.scope_key = output.scope_key
+            and other.work_id = output.work_id
+            and other.state = cast('unresolved' as durable.permit_state)
           )
         )
       )
@@ -450,27 +575,65 @@ with
       output.work_id,
       (output.lease_generation + 1),
       0,
-      (
-        select durable.store.epoch_no
-        from durable.store
-      ),
+      output.epoch_no,
       cast('applied' as durable.permit_state),
       output.now,
       output.now,
-      output.code,
+      case
+        when output.exit in ('applied') then output.code
+      end,
       output.result
     from output
     where (
-      output.exit = 'applied'
-      and (not exists (select 1 as one
-      from durable.permit
-      where (
-        durable.permit.scope_key = output.scope_key
-        and durable.permit.work_id = output.work_id
-        and durable.permit.state = cast('unresolved' as durable.permit_state)
-      )))
+      output.next = 'succeeded'
+      and not (output.exit in ('succeeded'))
+      and not (output.outcome_unknown)
+      and (
+        select max(other.lease_generation)
+        from durable.permit as other
+        where (
+          other.scope_key = output.scope_key
+          and other.work_id = output.work_id
+          and other.state = cast('unresolved' as durable.permit_state)
+        )
+      ) is null
     )
     returning durable.permit.work_id
+  ),
+  suspension_event as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      reason
+    )
+    select
+      output.now,
+      output.scope_key,
+      output.lease_generation,
+      output.work_id,
+      'suspended',
+      output.code,
+      output.next
+    from output
+    where (
+      output.exit in (
+        'succeeded', 'retry', 'no_effect', 'rejected', 'pending', 'claim_released',
+        'postponed', 'snoozed', 'throttled', 'unavailable', 'unknown', 'reconcile',
+        'lost', 'expired'
+      )
+      and not (output.exit in (
+        'pending', 'accepted'
+      ))
+      and not (output.next in (
+        'succeeded', 'failed', 'canceled'
+      ))
+      and not (output.next = 'ready')
+    )
+    returning durable.work_event.work_id
   ),
   audit as (
     insert into durable.work_event (
@@ -628,14 +791,28 @@ for update;
 -- DecisionSql.LOCKED_WORK
 select
   durable.work_state.work_id,
+  durable.work_state.provider_key,
   durable.scope.scope_id,
   durable.work_state.idempotency_key,
+  durable.work_state.purged,
   durable.contract.name,
   durable.contract.version,
   durable.contract.provider_safety,
   durable.contract.result_format,
   durable.contract.max_attempts,
   durable.work_state.state,
+  case
+    when durable.work_state.state = 'leased' then 'running'
+    when durable.work_state.state = 'suspended' then 'needs_attention'
+    when durable.work_state.state <> 'ready' then durable.work_state.state
+    when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+    when (
+      durable.work_state.attempt > 0
+      or durable.work_state.due_at > pg_catalog.statement_timestamp()
+    ) then 'retrying'
+    else 'queued'
+  end as status,
+  (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
   durable.work_state.reason,
   case
     when durable.work_state.state <> 'succeeded' then coalesce(
@@ -656,6 +833,7 @@ select
   durable.work_state.revision,
   durable.work_state.attempt,
   durable.work_state.ambiguous,
+  durable.work_state.rejected,
   durable.work_state.enqueued_at,
   coalesce(
     durable.work_state.finished_at,
@@ -663,7 +841,7 @@ select
       when durable.work_state.state = 'suspended' then durable.work_state.due_at
     end,
     (
-      select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+      select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
       from durable.permit
       where (
         durable.permit.scope_key = durable.work_state.scope_key
@@ -675,6 +853,13 @@ select
     durable.work_state.enqueued_at
   ) as changed_at,
   durable.work_state.due_at,
+  durable.work_state.not_before,
+  case
+    when durable.work_state.ambiguous then coalesce(
+      durable.work_state.repeat_until,
+      (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+    )
+  end as repeat_until,
   durable.work_state.lease_expires_at,
   durable.work_state.deadline_at,
   durable.work_state.cancel_requested_at,
@@ -682,11 +867,20 @@ select
     select durable.store.epoch_no
     from durable.store
   )) is true) as old_epoch,
-  ((durable.work_state.deadline_at <= pg_catalog.clock_timestamp()) is true) as deadline_passed,
-  ((coalesce(
-    durable.work_state.start_deadline_at,
-    (durable.work_state.enqueued_at + durable.contract.max_age)
-  ) <= pg_catalog.clock_timestamp()) is true) as start_deadline_passed
+  pg_catalog.clock_timestamp() as read_at,
+  (((exists (select 1 as one
+  from durable.outcome
+  where (
+    durable.outcome.scope_key = durable.work_state.scope_key
+    and durable.outcome.work_id = durable.work_state.work_id
+    and (
+      durable.outcome.kind = 'applied'
+      or (
+        durable.outcome.kind = 'pending'
+        and durable.outcome.recorded_at > durable.work_state.finished_at
+      )
+    )
+  )))) is true) as late_effect
 from durable.work_state
   join durable.contract
     on durable.contract.contract_key = durable.work_state.contract_key
@@ -694,6 +888,7 @@ from durable.work_state
     on durable.scope.scope_key = durable.work_state.scope_key
 where (
   durable.work_state.scope_key = :scope_key
+  and not (durable.work_state.purged)
   and durable.work_state.work_id = any (
     cast(
       :target_work_id
@@ -715,7 +910,7 @@ insert into durable.dispatch (
   attempt,
   due_at,
   deadline_at,
-  start_deadline_at,
+  not_before,
   state,
   reason,
   notify_on_completion,
@@ -731,12 +926,19 @@ select
   coalesce(last.attempt, 0),
   pg_catalog.clock_timestamp(),
   durable.work.deadline_at,
-  (durable.work.enqueued_at + durable.contract.max_age),
+  durable.work.not_before,
   cast('suspended' as durable.dispatch_state),
   cast('ambiguous_outcome' as durable.suspend_reason),
   durable.contract.notify_on_completion,
   (
-    durable.work.finished_at < durable.epoch.activated_at
+    durable.work.finished_at < greatest(
+      durable.epoch.activated_at,
+      (
+        select max(durable.failover.detected_at)
+        from durable.failover
+        where durable.failover.lossless = false
+      )
+    )
     or coalesce(last.epoch_no, durable.epoch.epoch_no) < durable.epoch.epoch_no
   )
 from durable.work
@@ -806,8 +1008,10 @@ set
   final_state = null,
   finished_at = null,
   deadline_at = null,
+  not_before = null,
   revision = null,
-  code = null
+  code = null,
+  rejected = null
 where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id = any (

@@ -1,3 +1,11 @@
+-- DisableSql.COUNT
+select count(*) as suspended
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.state <> cast('suspended' as durable.dispatch_state)
+);
+
 -- DisableSql.DISABLE[0]
 update durable.scope
 set
@@ -10,7 +18,10 @@ where durable.scope.scope_key = :scope_key;
 -- DisableSql.DISABLE[2]
 update durable.permit
 set
-  state = cast('unresolved' as durable.permit_state),
+  state = case
+    when durable.dispatch.ambiguous then cast('unresolved' as durable.permit_state)
+    else cast('no_effect' as durable.permit_state)
+  end,
   settled_at = durable.dispatch.due_at,
   code = :kind
 from durable.dispatch
@@ -29,6 +40,12 @@ select durable.lock_exclusively(
   (:lock_timeout_micros * interval '1 microsecond')
 );
 
+-- DisableSql.LOCK[1]
+select 1 as one
+from durable.scope
+where durable.scope.scope_key = :scope_key
+for key share;
+
 -- DisableSql.SUSPEND_ALL
 with
   suspended as (
@@ -38,13 +55,59 @@ with
       reason = cast('scope_disabled' as durable.suspend_reason),
       ambiguous = (
         durable.dispatch.ambiguous
-        or durable.dispatch.state = cast('leased' as durable.dispatch_state)
+        or (
+          durable.dispatch.state = cast('leased' as durable.dispatch_state)
+          and not (
+            (
+              select durable.contract.provider_safety
+              from durable.contract
+              where durable.contract.contract_key = durable.dispatch.contract_key
+            ) <> cast('idempotent' as durable.provider_safety)
+            and not (durable.dispatch.ambiguous)
+            and durable.dispatch.epoch_no = (
+              select durable.store.epoch_no
+              from durable.store
+            )
+            and (
+              select count(*)
+              from durable.handoff
+              where (
+                durable.handoff.scope_key = durable.dispatch.scope_key
+                and durable.handoff.work_id = durable.dispatch.work_id
+                and durable.handoff.lease_generation = durable.dispatch.lease_generation
+              )
+            ) = 0
+          )
+        )
       ),
       reconcile_at = case
         when (
           (
             durable.dispatch.ambiguous
-            or durable.dispatch.state = cast('leased' as durable.dispatch_state)
+            or (
+              durable.dispatch.state = cast('leased' as durable.dispatch_state)
+              and not (
+                (
+                  select durable.contract.provider_safety
+                  from durable.contract
+                  where durable.contract.contract_key = durable.dispatch.contract_key
+                ) <> cast('idempotent' as durable.provider_safety)
+                and not (durable.dispatch.ambiguous)
+                and durable.dispatch.epoch_no = (
+                  select durable.store.epoch_no
+                  from durable.store
+                )
+                and (
+                  select count(*)
+                  from durable.handoff
+                  where (
+                    durable.handoff.scope_key = durable.dispatch.scope_key
+                    and durable.handoff.work_id = durable.dispatch.work_id
+                    and durable.handoff.lease_generation = durable.dispatch.lease_generation
+                  )
+                ) = 0
+              )
+            )
           )
           and durable.contract.provider_safety <> cast('manual_resolution' as durable.provider_safety)
         ) then (pg_catalog.clock_timestamp() + greatest(durable.contract.retry_initial, durable.contract.lease_duration))
@@ -58,6 +121,7 @@ with
     where (
       durable.dispatch.scope_key = :scope_key
       and durable.dispatch.state <> cast('suspended' as durable.dispatch_state)
+      and not (durable.dispatch.confirmed)
       and durable.contract.contract_key = durable.dispatch.contract_key
     )
     returning durable.dispatch.work_id, durable.dispatch.lease_generation, durable.dispatch.due_at

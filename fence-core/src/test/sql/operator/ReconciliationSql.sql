@@ -2,6 +2,7 @@
 select
   pg_catalog.set_config('synchronous_commit', 'off', true),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  durable.check_server(),
   pg_catalog.set_config(
     'durable.scopes',
     '{' || :scope_key || '}',
@@ -77,8 +78,21 @@ returning
   durable.contract.payload_format,
   durable.work.payload,
   durable.work.idempotency_key,
+  durable.work.provider_key,
   durable.work.headers,
+  (
+    select durable.permit.reference
+    from durable.permit
+    where (
+      durable.permit.scope_key = durable.work.scope_key
+      and durable.permit.work_id = durable.work.work_id
+      and durable.permit.reference is not null
+    )
+    order by durable.permit.lease_generation desc
+    fetch next 1 rows only
+  ) as reference,
   durable.dispatch.attempt,
+  durable.dispatch.reconcile_count,
   durable.dispatch.revision;
 
 -- ReconciliationSql.DUE_WORK
@@ -107,11 +121,11 @@ with recursive
     from
       visited,
       lateral (
-        select entry.scope_key, entry.work_id, entry.reconcile_at
+        select entry.scope_key, entry.contract_key, entry.work_id, entry.reconcile_at
         from
           wanted,
           lateral (
-            select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+            select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
             from durable.dispatch_queue
             where (
               durable.dispatch_queue.epoch_no = (
@@ -130,14 +144,14 @@ with recursive
       ) as next
     where visited.number < 100
   )
-select visited.number, visited.scope_key, due.work_id
+select visited.number, visited.scope_key, due.work_id, due.contract_key
 from visited
   left outer join lateral (
-    select entry.scope_key, entry.work_id, entry.reconcile_at
+    select entry.scope_key, entry.contract_key, entry.work_id, entry.reconcile_at
     from
       wanted,
       lateral (
-        select durable.dispatch_queue.scope_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+        select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
         from durable.dispatch_queue
         where (
           durable.dispatch_queue.epoch_no = (
@@ -153,7 +167,6 @@ from visited
         fetch next 4 rows only
       ) as entry
     order by entry.reconcile_at
-    fetch next 4 rows only
   ) as due
     on true
 where visited.number > 0

@@ -27,6 +27,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -38,22 +47,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -124,14 +140,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -152,6 +182,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -159,7 +190,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -171,6 +202,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -191,6 +229,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -217,6 +264,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -228,22 +284,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -270,6 +333,19 @@ from (
         order by durable.work.work_id desc
         fetch next :examine rows only
       ) as newest
+    union
+    select durable.work.scope_key, durable.work.work_id
+    from durable.work
+    where (
+      durable.work.provider_key = cast(:work_id as uuid)
+      and ((durable.work.scope_key = any (
+        cast(
+          :scope_keys
+          as bigint[]
+        )
+      )) is true)
+      and ((durable.work.work_id < cast(:before as uuid)) is true)
+    )
   ) as source (scope_key, id)
   order by source.id desc
   fetch next :examine rows only
@@ -277,14 +353,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -305,6 +395,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -312,7 +403,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -324,6 +415,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -344,6 +442,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -370,6 +477,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -381,22 +497,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -430,14 +553,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -458,6 +595,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -465,7 +603,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -477,6 +615,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -497,6 +642,415 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  )
+  or examined.number = :examine
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[BY_KEY_PREFIX]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select given.scope_key, keys.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as given (scope_key),
+      lateral (
+        select durable.work.work_id
+        from durable.work
+        where (
+          durable.work.scope_key = given.scope_key
+          and durable.work.idempotency_key between :key_prefix and (:key_prefix || pg_catalog.chr(1114111))
+        )
+        order by durable.work.idempotency_key desc
+        fetch next 1000 rows only
+      ) as keys
+    where keys.work_id < cast(:before as uuid)
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :examine rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
+        )
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  )
+  or examined.number = :examine
+)
+order by examined.id desc;
+
+-- SearchSql.QUERIES[FAILING_CALL]
+select
+  examined.id,
+  examined.number,
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
+      :contract = ''
+      or job.name = :contract
+    )
+    and (
+      :code = ''
+      or job.code = :code
+      or job.reason = :code
+    )
+    and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
+  ) as matches,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from (
+  select
+    source.scope_key,
+    source.id,
+    row_number() over (order by source.id desc) as number
+  from (
+    select given.scope_key, newest.work_id
+    from
+      unnest(cast(
+        :scope_keys
+        as bigint[]
+      )) as given (scope_key),
+      lateral (
+        select durable.failing_call.work_id
+        from durable.failing_call
+        where (
+          durable.failing_call.scope_key = given.scope_key
+          and durable.failing_call.work_id < cast(:before as uuid)
+          and true
+        )
+        order by durable.failing_call.work_id desc
+        fetch next :examine rows only
+      ) as newest
+  ) as source (scope_key, id)
+  order by source.id desc
+  fetch next :examine rows only
+) as examined
+  left outer join lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
+        )
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = examined.scope_key
+      and durable.work_state.work_id = examined.id
+    )
+    offset 0 rows
+  ) as job
+    on true
+where (
+  (
+    (
+      :state = ''
+      or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -523,6 +1077,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -534,22 +1097,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -580,14 +1150,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -608,6 +1192,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -615,7 +1200,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -627,6 +1212,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -647,6 +1239,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -673,6 +1274,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -684,22 +1294,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -752,14 +1369,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -780,6 +1411,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -787,7 +1419,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -799,6 +1431,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -819,6 +1458,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -845,6 +1493,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -856,22 +1513,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -908,14 +1572,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -936,6 +1614,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -943,7 +1622,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -955,6 +1634,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -975,6 +1661,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -1001,6 +1696,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -1012,22 +1716,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -1061,14 +1772,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -1089,6 +1814,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -1096,7 +1822,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -1108,6 +1834,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1128,6 +1861,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -1154,6 +1896,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -1165,22 +1916,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -1266,14 +2024,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -1294,6 +2066,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -1301,7 +2074,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -1313,6 +2086,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1333,6 +2113,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -1359,6 +2148,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -1370,22 +2168,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -1419,14 +2224,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -1447,6 +2266,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -1454,7 +2274,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -1466,6 +2286,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1486,6 +2313,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''
@@ -1512,6 +2348,15 @@ select
       or job.state = :state
     )
     and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
+    )
+    and (
       :contract = ''
       or job.name = :contract
     )
@@ -1523,22 +2368,29 @@ select
     and job.changed_at >= pg_catalog.to_timestamp(cast(:since as double precision))
   ) as matches,
   job.work_id,
+  job.provider_key,
   job.scope_id,
   job.idempotency_key,
+  job.purged,
   job.name,
   job.version,
   job.provider_safety,
   job.result_format,
   job.max_attempts,
   job.state,
+  job.status,
+  job.is_due,
   job.reason,
   job.code,
   job.revision,
   job.attempt,
   job.ambiguous,
+  job.rejected,
   job.enqueued_at,
   job.changed_at,
   job.due_at,
+  job.not_before,
+  job.repeat_until,
   job.lease_expires_at,
   job.deadline_at,
   job.cancel_requested_at
@@ -1573,14 +2425,28 @@ from (
   left outer join lateral (
     select
       durable.work_state.work_id,
+      durable.work_state.provider_key,
       durable.scope.scope_id,
       durable.work_state.idempotency_key,
+      durable.work_state.purged,
       durable.contract.name,
       durable.contract.version,
       durable.contract.provider_safety,
       durable.contract.result_format,
       durable.contract.max_attempts,
       durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.reason,
       case
         when durable.work_state.state <> 'succeeded' then coalesce(
@@ -1601,6 +2467,7 @@ from (
       durable.work_state.revision,
       durable.work_state.attempt,
       durable.work_state.ambiguous,
+      durable.work_state.rejected,
       durable.work_state.enqueued_at,
       coalesce(
         durable.work_state.finished_at,
@@ -1608,7 +2475,7 @@ from (
           when durable.work_state.state = 'suspended' then durable.work_state.due_at
         end,
         (
-          select coalesce(durable.permit.settled_at, durable.permit.granted_at)
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
           from durable.permit
           where (
             durable.permit.scope_key = durable.work_state.scope_key
@@ -1620,6 +2487,13 @@ from (
         durable.work_state.enqueued_at
       ) as changed_at,
       durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
       durable.work_state.lease_expires_at,
       durable.work_state.deadline_at,
       durable.work_state.cancel_requested_at
@@ -1640,6 +2514,15 @@ where (
     (
       :state = ''
       or job.state = :state
+    )
+    and (
+      :status = ''
+      or job.status = :status
+    )
+    and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
+    and (
+      :scope_id = ''
+      or job.scope_id = :scope_id
     )
     and (
       :contract = ''

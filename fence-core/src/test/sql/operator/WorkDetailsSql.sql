@@ -15,12 +15,41 @@ where (
 order by durable.work_history.recorded_at desc, durable.work_history.lease_generation desc, durable.work_history.step desc, durable.work_history.event desc
 fetch next 100 rows only;
 
+-- WorkDetailsSql.OUTCOMES
+select durable.outcome.recorded_at, durable.outcome.kind, durable.outcome.reference
+from durable.outcome
+where (
+  durable.outcome.scope_key = :scope_key
+  and durable.outcome.work_id = cast(:work_id as uuid)
+)
+order by durable.outcome.recorded_at desc
+fetch next 100 rows only;
+
 -- WorkDetailsSql.PERMITS
 select
   durable.permit.lease_generation,
-  durable.permit.attempt,
+  row_number() over (order by durable.permit.lease_generation) as number,
+  coalesce(
+    (
+      select durable.worker.display_name
+      from durable.worker
+      where durable.worker.worker_id = durable.permit.lease_owner
+    ),
+    cast(durable.permit.lease_owner as text)
+  ) as worker,
+  durable.permit.code,
+  durable.permit.reference,
   durable.permit.state,
   durable.permit.granted_at,
+  (
+    select min(durable.handoff.recorded_at)
+    from durable.handoff
+    where (
+      durable.handoff.scope_key = durable.permit.scope_key
+      and durable.handoff.work_id = durable.permit.work_id
+      and durable.handoff.lease_generation = durable.permit.lease_generation
+    )
+  ) as handed_off_at,
   durable.permit.settled_at
 from durable.permit
 where (
@@ -33,3 +62,4 @@ fetch next 100 rows only;
 -- WorkDetailsSql.READ[0]: CommandPreambleSql.PREAMBLE
 -- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
 -- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY
+-- WorkDetailsSql.READ[3]: WorkDetailsSql.OUTCOMES

@@ -27,6 +27,8 @@ select
   durable.worker.epoch,
   durable.worker.started_at,
   durable.worker.heartbeat_at,
+  durable.worker.heartbeat_interval,
+  durable.worker.contracts,
   durable.worker.idle_until,
   durable.worker.drain_requested_at,
   durable.worker.stopped_at,

@@ -6,8 +6,15 @@ select
     from durable.scope
     where durable.scope.scope_key = request.scope_key
   ) as is_disabled,
+  (
+    select (durable.scope.scope_id <> request.scope_id)
+    from durable.scope
+    where durable.scope.scope_key = request.scope_key
+  ) as scope_collides,
   existing.work_id as existing_id,
-  (existing.fingerprint = request.fingerprint) as is_duplicate,
+  (existing.fingerprint in (
+    request.fingerprint, cast(E'' as bytea)
+  )) as is_duplicate,
   coalesce(
     (
       select case
@@ -45,6 +52,10 @@ from unnest(
     as bigint[]
   ),
   cast(
+    :request_scope_id
+    as text[]
+  ),
+  cast(
     :request_name
     as text[]
   ),
@@ -63,6 +74,7 @@ from unnest(
 ) with ordinality as request (
   work_id,
   scope_key,
+  scope_id,
   name,
   idempotency_key,
   fingerprint,
@@ -79,6 +91,7 @@ from unnest(
     )
     order by durable.work.idempotency_key
     fetch next 1 rows only
+    for key share skip locked
   ) as existing
     on true;
 
@@ -97,6 +110,8 @@ insert into durable.contract (
   attempt_offsets,
   lease_duration,
   attempt_timeout,
+  idempotency_window,
+  retry_jitter,
   notify_on_completion
 )
 select
@@ -113,6 +128,8 @@ select
   cast(request.attempt_offsets as bigint[]),
   (request.lease_duration * interval '1 microsecond'),
   (request.attempt_timeout * interval '1 microsecond'),
+  (request.idempotency_window * interval '1 microsecond'),
+  request.retry_jitter,
   coalesce(request.notify_on_completion, false)
 from (
   select durable.store.epoch_no
@@ -124,7 +141,6 @@ from (
     and durable.store.min_writer_version <= 1
     and durable.store.min_reader_version <= durable.store.min_writer_version
     and durable.store.min_writer_version <= durable.store.schema_version
-    and pg_catalog.current_setting('transaction_isolation') = 'read committed'
   )
 ) as expected_store
   cross join unnest(
@@ -181,6 +197,14 @@ from (
       as bigint[]
     ),
     cast(
+      :request_idempotency_window
+      as bigint[]
+    ),
+    cast(
+      :request_retry_jitter
+      as double precision[]
+    ),
+    cast(
       :request_notify_on_completion
       as boolean[]
     )
@@ -198,6 +222,8 @@ from (
     attempt_offsets,
     lease_duration,
     attempt_timeout,
+    idempotency_window,
+    retry_jitter,
     notify_on_completion,
     ordinality
   )
@@ -211,15 +237,17 @@ with
     select
       request.work_id,
       request.scope_key,
+      request.scope_id,
       request.contract_key,
       request.fingerprint,
+      request.provider_key,
       request.name,
       request.idempotency_key,
       request.payload,
       request.rank,
       request.delay,
+      request.not_before,
       request.deadline_at,
-      request.max_age,
       request.notify_on_completion,
       request.headers,
       expected_store.epoch_no,
@@ -234,7 +262,6 @@ with
         and durable.store.min_writer_version <= 1
         and durable.store.min_reader_version <= durable.store.min_writer_version
         and durable.store.min_writer_version <= durable.store.schema_version
-        and pg_catalog.current_setting('transaction_isolation') = 'read committed'
       )
     ) as expected_store
       cross join unnest(
@@ -247,12 +274,20 @@ with
           as bigint[]
         ),
         cast(
+          :request_scope_id
+          as text[]
+        ),
+        cast(
           :request_contract_key
           as bigint[]
         ),
         cast(
           :request_fingerprint
           as bytea[]
+        ),
+        cast(
+          :request_provider_key
+          as uuid[]
         ),
         cast(
           :request_name
@@ -275,12 +310,12 @@ with
           as bigint[]
         ),
         cast(
-          :request_deadline_at
+          :request_not_before
           as timestamp with time zone[]
         ),
         cast(
-          :request_max_age
-          as bigint[]
+          :request_deadline_at
+          as timestamp with time zone[]
         ),
         cast(
           :request_notify_on_completion
@@ -293,21 +328,23 @@ with
       ) with ordinality as request (
         work_id,
         scope_key,
+        scope_id,
         contract_key,
         fingerprint,
+        provider_key,
         name,
         idempotency_key,
         payload,
         rank,
         delay,
+        not_before,
         deadline_at,
-        max_age,
         notify_on_completion,
         headers,
         ordinality
       )
     where (
-      (request.scope_key = any (array (select durable.scope.scope_key
+      (request.scope_id = any (array (select durable.scope.scope_id
       from durable.scope
       where (
         durable.scope.scope_key = any (
@@ -338,6 +375,7 @@ with
       scope_key,
       contract_key,
       work_id,
+      provider_key,
       fingerprint,
       contract_name,
       idempotency_key,
@@ -349,6 +387,7 @@ with
       eligible.scope_key,
       eligible.contract_key,
       eligible.work_id,
+      eligible.provider_key,
       eligible.fingerprint,
       eligible.name,
       eligible.idempotency_key,
@@ -363,7 +402,7 @@ with
     insert into durable.dispatch (
       due_at,
       deadline_at,
-      start_deadline_at,
+      not_before,
       scope_key,
       contract_key,
       epoch_no,
@@ -372,15 +411,18 @@ with
       work_id
     )
     select
-      coalesce(
-        (eligible.enqueued_at + (eligible.delay * interval '1 microsecond')),
-        eligible.enqueued_at
+      greatest(
+        eligible.enqueued_at,
+        coalesce(
+          eligible.not_before,
+          (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
+        )
       ),
       eligible.deadline_at,
-      (coalesce(
-        (eligible.enqueued_at + (eligible.delay * interval '1 microsecond')),
-        eligible.enqueued_at
-      ) + (eligible.max_age * interval '1 microsecond')),
+      coalesce(
+        eligible.not_before,
+        (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
+      ),
       eligible.scope_key,
       eligible.contract_key,
       eligible.epoch_no,
@@ -413,7 +455,6 @@ from (
     and durable.store.min_writer_version <= 1
     and durable.store.min_reader_version <= durable.store.min_writer_version
     and durable.store.min_writer_version <= durable.store.schema_version
-    and pg_catalog.current_setting('transaction_isolation') = 'read committed'
   )
 ) as expected_store
   cross join unnest(cast(
@@ -455,28 +496,32 @@ select
       :scopes
       as bigint[]
     )) as scope (key)
-  )
-where pg_catalog.current_setting('transaction_isolation') = 'read committed';
+  ),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
+      :scopes
+      as bigint[]
+    ))
+  end;
 
--- EnqueueSql.JOINED.diagnose[2]: EnqueueSql.READ_ISOLATION
--- EnqueueSql.JOINED.diagnose[3]: StoreSql.READ
--- EnqueueSql.JOINED.diagnose[4]: EnqueueSql.DIAGNOSE
--- EnqueueSql.JOINED.diagnose[5]: EnqueueSql.RESTORE_SCOPES
--- EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.JOINED.diagnose[2]: StoreSql.READ
+-- EnqueueSql.JOINED.diagnose[3]: EnqueueSql.DIAGNOSE
+-- EnqueueSql.JOINED.diagnose[4]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.diagnose[5]
 RELEASE SAVEPOINT durable_enqueue;
 
 -- EnqueueSql.JOINED.insertDelayed[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertDelayed[1]: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.JOINED.insertDelayed[2]: EnqueueSql.INSERT_JOBS
 -- EnqueueSql.JOINED.insertDelayed[3]: EnqueueSql.RESTORE_SCOPES
--- EnqueueSql.JOINED.insertDelayed[4]: EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.JOINED.insertDelayed[4]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertDue[1]: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.JOINED.insertDue[2]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.JOINED.insertDue[3]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.JOINED.insertDue[3]: EnqueueSql.WAKE
 -- EnqueueSql.JOINED.insertDue[4]: EnqueueSql.RESTORE_SCOPES
--- EnqueueSql.JOINED.insertDue[5]: EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.JOINED.insertDue[5]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertFirstDelayed[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDelayed[1]: EnqueueSql.JOINED.diagnose[1]
@@ -484,16 +529,16 @@ RELEASE SAVEPOINT durable_enqueue;
 -- EnqueueSql.JOINED.insertFirstDelayed[3]: EnqueueSql.INSERT_CONTRACTS
 -- EnqueueSql.JOINED.insertFirstDelayed[4]: EnqueueSql.INSERT_JOBS
 -- EnqueueSql.JOINED.insertFirstDelayed[5]: EnqueueSql.RESTORE_SCOPES
--- EnqueueSql.JOINED.insertFirstDelayed[6]: EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.JOINED.insertFirstDelayed[6]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertFirstDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDue[1]: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.JOINED.insertFirstDue[2]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.JOINED.insertFirstDue[3]: EnqueueSql.INSERT_CONTRACTS
 -- EnqueueSql.JOINED.insertFirstDue[4]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.JOINED.insertFirstDue[5]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.JOINED.insertFirstDue[5]: EnqueueSql.WAKE
 -- EnqueueSql.JOINED.insertFirstDue[6]: EnqueueSql.RESTORE_SCOPES
--- EnqueueSql.JOINED.insertFirstDue[7]: EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.JOINED.insertFirstDue[7]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.preamble: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.OWN.diagnose[0]
@@ -506,7 +551,12 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true),
-  pg_catalog.set_config('synchronous_commit', 'on', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config(
     'durable.scopes',
     cast(cast(
@@ -522,19 +572,23 @@ select
       :scopes
       as bigint[]
     )) as scope (key)
-  )
-where pg_catalog.current_setting('transaction_isolation') = 'read committed';
+  ),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
+      :scopes
+      as bigint[]
+    ))
+  end;
 
--- EnqueueSql.OWN.diagnose[1]: EnqueueSql.READ_ISOLATION
--- EnqueueSql.OWN.diagnose[2]: StoreSql.READ
--- EnqueueSql.OWN.diagnose[3]: EnqueueSql.DIAGNOSE
+-- EnqueueSql.OWN.diagnose[1]: StoreSql.READ
+-- EnqueueSql.OWN.diagnose[2]: EnqueueSql.DIAGNOSE
 
 -- EnqueueSql.OWN.insertDelayed[0]: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.OWN.insertDelayed[1]: EnqueueSql.INSERT_JOBS
 
 -- EnqueueSql.OWN.insertDue[0]: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.OWN.insertDue[1]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.OWN.insertDue[2]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.OWN.insertDue[2]: EnqueueSql.WAKE
 
 -- EnqueueSql.OWN.insertFirstDelayed[0]: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.OWN.insertFirstDelayed[1]: EnqueueSql.INSERT_SCOPES
@@ -545,12 +599,9 @@ where pg_catalog.current_setting('transaction_isolation') = 'read committed';
 -- EnqueueSql.OWN.insertFirstDue[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.OWN.insertFirstDue[2]: EnqueueSql.INSERT_CONTRACTS
 -- EnqueueSql.OWN.insertFirstDue[3]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.OWN.insertFirstDue[4]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.OWN.insertFirstDue[4]: EnqueueSql.WAKE
 
 -- EnqueueSql.OWN.preamble: EnqueueSql.OWN.diagnose[0]
--- EnqueueSql.READ_ISOLATION
-select pg_catalog.current_setting('transaction_isolation') as isolation;
-
 -- EnqueueSql.RESTORE_SCOPES
 select pg_catalog.set_config(
   'durable.scopes',
@@ -559,10 +610,9 @@ select pg_catalog.set_config(
     ''
   ),
   true
-)
-where pg_catalog.current_setting('transaction_isolation') = 'read committed';
+);
 
--- EnqueueSql.SAVEPOINT.release: EnqueueSql.JOINED.diagnose[6]
+-- EnqueueSql.SAVEPOINT.release: EnqueueSql.JOINED.diagnose[5]
 -- EnqueueSql.SAVEPOINT.rollback
 ROLLBACK TO SAVEPOINT durable_enqueue;
 
@@ -577,7 +627,12 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('jit', 'off', true),
-  pg_catalog.set_config('synchronous_commit', 'on', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config('lock_timeout', '20ms', true),
   pg_catalog.set_config(
     'durable.scopes',
@@ -594,19 +649,23 @@ select
       :scopes
       as bigint[]
     )) as scope (key)
-  )
-where pg_catalog.current_setting('transaction_isolation') = 'read committed';
+  ),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
+      :scopes
+      as bigint[]
+    ))
+  end;
 
--- EnqueueSql.SHARED.diagnose[1]: EnqueueSql.READ_ISOLATION
--- EnqueueSql.SHARED.diagnose[2]: StoreSql.READ
--- EnqueueSql.SHARED.diagnose[3]: EnqueueSql.DIAGNOSE
+-- EnqueueSql.SHARED.diagnose[1]: StoreSql.READ
+-- EnqueueSql.SHARED.diagnose[2]: EnqueueSql.DIAGNOSE
 
 -- EnqueueSql.SHARED.insertDelayed[0]: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.SHARED.insertDelayed[1]: EnqueueSql.INSERT_JOBS
 
 -- EnqueueSql.SHARED.insertDue[0]: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.SHARED.insertDue[1]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.SHARED.insertDue[2]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.SHARED.insertDue[2]: EnqueueSql.WAKE
 
 -- EnqueueSql.SHARED.insertFirstDelayed[0]: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.SHARED.insertFirstDelayed[1]: EnqueueSql.INSERT_SCOPES
@@ -617,6 +676,34 @@ where pg_catalog.current_setting('transaction_isolation') = 'read committed';
 -- EnqueueSql.SHARED.insertFirstDue[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.SHARED.insertFirstDue[2]: EnqueueSql.INSERT_CONTRACTS
 -- EnqueueSql.SHARED.insertFirstDue[3]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.SHARED.insertFirstDue[4]: WakeSql.NOTIFY_IF_IDLE
+-- EnqueueSql.SHARED.insertFirstDue[4]: EnqueueSql.WAKE
 
 -- EnqueueSql.SHARED.preamble: EnqueueSql.SHARED.diagnose[0]
+-- EnqueueSql.WAKE
+select pg_catalog.pg_notify(
+  'durable_work',
+  cast(chosen.worker_id as varchar)
+)
+from
+  (
+    select
+      contract_name,
+      count(*) as jobs
+    from unnest(cast(
+      :request_name
+      as text[]
+    )) as given (contract_name)
+    group by contract_name
+  ) as wanted,
+  lateral (
+    select durable.worker.worker_id
+    from durable.worker
+    where (
+      durable.worker.idle_until > pg_catalog.statement_timestamp()
+      and contract_name = any (
+        durable.worker.contracts
+      )
+    )
+    order by pg_catalog.random()
+    fetch next wanted.jobs rows only
+  ) as chosen;

@@ -50,6 +50,7 @@ select
   durable.work_state.state,
   durable.work_state.attempt,
   durable.work_state.due_at,
+  durable.work.provider_key,
   durable.contract.version,
   durable.contract.payload_format,
   durable.contract.result_format,
@@ -78,7 +79,18 @@ select
       order by durable.permit.lease_generation desc
       fetch next 1 rows only
     )
-  ) as code
+  ) as code,
+  (
+    select durable.permit.reference
+    from durable.permit
+    where (
+      durable.permit.scope_key = durable.work.scope_key
+      and durable.permit.work_id = durable.work.work_id
+      and durable.permit.reference is not null
+    )
+    order by durable.permit.lease_generation desc
+    fetch next 1 rows only
+  ) as reference
 from durable.work
   join durable.work_state
     on (

@@ -1,4 +1,7 @@
--- CompletionSql.CLAIM[0]
+-- CompletionSql.BEGIN_AND_DELETE[0]
+SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+
+-- CompletionSql.BEGIN_AND_DELETE[1]
 select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
   pg_catalog.set_config(
@@ -10,133 +13,259 @@ select
     when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
   end;
 
--- CompletionSql.CLAIM[1]: StoreSql.READ
--- CompletionSql.CLAIM[2]: CompletionSql.DELETE
--- CompletionSql.CLAIM[3]: CompletionSql.READ_WORK
+-- CompletionSql.BEGIN_AND_DELETE[2]: CompletionSql.DELETED
 
--- CompletionSql.DELETE
-delete from durable.completion_event
-where (
-  durable.completion_event.scope_key = :scope_key
-  and durable.completion_event.work_id in (
-    select durable.work.work_id
-    from durable.work
+-- CompletionSql.CLAIM[0]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('durable.scopes', :scopes, true),
+  pg_catalog.set_config('lock_timeout', '5s', true),
+  pg_catalog.set_config('synchronous_commit', 'off', true),
+  pg_catalog.set_config('enable_sort', 'off', true),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- CompletionSql.CLAIM[1]: CompletionSql.CLAIMED
+
+-- CompletionSql.CLAIMED
+with
+  claimed as (
+    update durable.completion_event
+    set
+      attempts = (durable.completion_event.attempts + 1),
+      due_at = pg_catalog.clock_timestamp() + least(power(2, least(durable.completion_event.attempts, 10)), 900) * interval '1 second'
     where (
-      durable.work.scope_key = :scope_key
-      and durable.work.work_id = cast(:work_id as uuid)
+      (ctid = any (array(select due.location
+      from
+        unnest(cast(
+          :quota_contract_key
+          as bigint[]
+        ), cast(
+          :quota_scope_key
+          as bigint[]
+        ), cast(
+          :quota_events
+          as int[]
+        )) with ordinality as quota (contract_key, scope_key, events, ordinality),
+        lateral (
+          select ctid as location
+          from durable.completion_event
+          where (
+            durable.completion_event.attempts >= 0
+            and durable.completion_event.contract_key = quota.contract_key
+            and durable.completion_event.scope_key = quota.scope_key
+            and durable.completion_event.due_at <= pg_catalog.now()
+          )
+          order by durable.completion_event.due_at
+          fetch next quota.events rows only
+          for update skip locked
+        ) as due
+      )))
+      and (
+        select durable.store.epoch_no
+        from durable.store
+        where (
+          durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 1
+          and durable.store.min_writer_version <= 1
+          and durable.store.min_reader_version <= durable.store.min_writer_version
+          and durable.store.min_writer_version <= durable.store.schema_version
+        )
+      ) is not null
     )
-    for no key update skip locked
+    returning
+      durable.completion_event.contract_key as event_contract,
+      durable.completion_event.scope_key as event_scope,
+      durable.completion_event.work_id as event_work,
+      durable.completion_event.revision as event_revision,
+      durable.completion_event.attempts as event_calls
   )
-  and durable.completion_event.revision <= :revision
-)
-returning durable.completion_event.work_id;
-
--- CompletionSql.DUE
-select due.scope_key, due.work_id, due.revision, due.contract_key
+select
+  event_contract,
+  event_scope,
+  event_work,
+  event_revision,
+  event_calls,
+  ((
+    select max(durable.completion_event.revision)
+    from durable.completion_event
+    where (
+      durable.completion_event.scope_key = event_scope
+      and durable.completion_event.work_id = event_work
+    )
+  ) = event_revision) as is_latest,
+  job.work_id,
+  job.scope_id,
+  job.idempotency_key,
+  job.payload,
+  job.headers,
+  job.state,
+  job.attempt,
+  job.due_at,
+  job.provider_key,
+  job.version,
+  job.payload_format,
+  job.result_format,
+  job.result,
+  job.code,
+  job.reference,
+  job.work_version
 from
-  durable.contract,
+  claimed,
   lateral (
     select
-      durable.due_completion_event.scope_key,
-      durable.due_completion_event.work_id,
-      durable.due_completion_event.revision,
-      durable.due_completion_event.contract_key,
-      durable.due_completion_event.due_at
-    from durable.due_completion_event
+      durable.work_state.work_id,
+      durable.scope.scope_id,
+      durable.work.idempotency_key,
+      durable.work.payload,
+      durable.work.headers,
+      durable.work_state.state,
+      durable.work_state.attempt,
+      durable.work_state.due_at,
+      durable.work.provider_key,
+      durable.contract.version,
+      durable.contract.payload_format,
+      durable.contract.result_format,
+      (
+        select durable.permit.result
+        from durable.permit
+        where (
+          durable.permit.scope_key = durable.work.scope_key
+          and durable.permit.work_id = durable.work.work_id
+          and durable.permit.state = cast('applied' as durable.permit_state)
+        )
+        order by durable.permit.lease_generation desc
+        fetch next 1 rows only
+      ) as result,
+      coalesce(
+        durable.work_state.code,
+        durable.work_state.reason,
+        (
+          select durable.permit.code
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work.scope_key
+            and durable.permit.work_id = durable.work.work_id
+            and durable.permit.code is not null
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        )
+      ) as code,
+      (
+        select durable.permit.reference
+        from durable.permit
+        where (
+          durable.permit.scope_key = durable.work.scope_key
+          and durable.permit.work_id = durable.work.work_id
+          and durable.permit.reference is not null
+        )
+        order by durable.permit.lease_generation desc
+        fetch next 1 rows only
+      ) as reference,
+      pg_catalog.concat(durable.work.final_state, durable.work.revision) as work_version
+    from durable.work
+      join durable.work_state
+        on (
+          durable.work_state.scope_key = durable.work.scope_key
+          and durable.work_state.work_id = durable.work.work_id
+        )
+      join durable.contract
+        on durable.contract.contract_key = durable.work.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work.scope_key
     where (
-      durable.due_completion_event.contract_key = durable.contract.contract_key
-      and durable.due_completion_event.due_at <= pg_catalog.now()
+      durable.work.scope_key = event_scope
+      and durable.work.work_id = event_work
     )
-    order by durable.due_completion_event.due_at
-    fetch next :limit rows only
-  ) as due
-where ((durable.contract.name || '/') || durable.contract.version) = any (
-  cast(
-    :contracts
-    as varchar[]
-  )
-)
-order by due.due_at
-fetch next :limit rows only;
+    fetch next 1 rows only
+  ) as job;
 
--- CompletionSql.FIND[0]: CompletionSql.DUE
+-- CompletionSql.DELETE[0]: CompletionSql.BEGIN_AND_DELETE[1]
+-- CompletionSql.DELETE[1]: CompletionSql.DELETED
 
--- CompletionSql.POSTPONE[0]
-select pg_catalog.set_config(
-  'durable.scopes',
-  '{' || :scope_key || '}',
-  true
+-- CompletionSql.DELETED
+select durable.delete_completion_event(:scope_key, cast(:work_id as uuid), :revision, :work_version) as is_deleted
+from durable.store
+where (
+  durable.store.store_id = cast(:store_id as uuid)
+  and durable.store.active_epoch = cast(:epoch as uuid)
+  and durable.store.schema_version >= 1
+  and durable.store.min_writer_version <= 1
+  and durable.store.min_reader_version <= durable.store.min_writer_version
+  and durable.store.min_writer_version <= durable.store.schema_version
 );
 
--- CompletionSql.POSTPONE[1]
+-- CompletionSql.DUE
+with recursive
+  backlog as (
+    select
+      durable.contract.contract_key as event_contract,
+      -9223372036854775808 as event_scope,
+      false as is_due
+    from durable.contract
+    where ((durable.contract.name || '/') || durable.contract.version) = any (
+      cast(
+        :contracts
+        as varchar[]
+      )
+    )
+    union all
+    select
+      event_contract,
+      next.scope_key,
+      (next.due_at <= pg_catalog.now())
+    from
+      backlog,
+      lateral (
+        select durable.due_completion_event.scope_key, durable.due_completion_event.due_at
+        from durable.due_completion_event
+        where (
+          durable.due_completion_event.attempts >= 0
+          and durable.due_completion_event.contract_key = event_contract
+          and durable.due_completion_event.scope_key > event_scope
+        )
+        order by durable.due_completion_event.scope_key, durable.due_completion_event.due_at
+        fetch next 1 rows only
+      ) as next
+  )
+select durable.contract.name, event_contract, event_scope
+from backlog
+  join durable.contract
+    on durable.contract.contract_key = event_contract
+where is_due;
+
+-- CompletionSql.ENTER[0]: CompletionSql.CLAIM[0]
+
+-- CompletionSql.FIND[0]
+select
+  pg_catalog.set_config('enable_sort', 'off', true),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- CompletionSql.FIND[1]: CompletionSql.DUE
+
+-- CompletionSql.POSTPONE[0]
 update durable.completion_event
 set
-  attempts = (durable.completion_event.attempts + 1),
-  due_at = pg_catalog.clock_timestamp() + least(power(2, least(durable.completion_event.attempts, 10)), 900) * interval '1 second',
-  code = :code
+  due_at = pg_catalog.clock_timestamp() + least(power(2, least((durable.completion_event.attempts - 1), 10)), 900) * interval '1 second'
 where (
   durable.completion_event.scope_key = :scope_key
   and durable.completion_event.work_id = cast(:work_id as uuid)
-  and durable.completion_event.revision = :revision
 );
 
--- CompletionSql.READ_WORK
-select
-  durable.work_state.work_id,
-  durable.scope.scope_id,
-  durable.work.idempotency_key,
-  durable.work.payload,
-  durable.work.headers,
-  durable.work_state.state,
-  durable.work_state.attempt,
-  durable.work_state.due_at,
-  durable.contract.version,
-  durable.contract.payload_format,
-  durable.contract.result_format,
-  (
-    select durable.permit.result
-    from durable.permit
-    where (
-      durable.permit.scope_key = durable.work.scope_key
-      and durable.permit.work_id = durable.work.work_id
-      and durable.permit.state = cast('applied' as durable.permit_state)
-    )
-    order by durable.permit.lease_generation desc
-    fetch next 1 rows only
-  ) as result,
-  coalesce(
-    durable.work_state.code,
-    durable.work_state.reason,
-    (
-      select durable.permit.code
-      from durable.permit
-      where (
-        durable.permit.scope_key = durable.work.scope_key
-        and durable.permit.work_id = durable.work.work_id
-        and durable.permit.code is not null
-      )
-      order by durable.permit.lease_generation desc
-      fetch next 1 rows only
-    )
-  ) as code
-from durable.work
-  join durable.work_state
-    on (
-      durable.work_state.scope_key = durable.work.scope_key
-      and durable.work_state.work_id = durable.work.work_id
-    )
-  join durable.contract
-    on durable.contract.contract_key = durable.work.contract_key
-  join durable.scope
-    on durable.scope.scope_key = durable.work.scope_key
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = cast(:work_id as uuid)
-  and (not exists (select 1 as one
-  from durable.completion_event
-  where (
-    durable.completion_event.scope_key = :scope_key
-    and durable.completion_event.work_id = cast(:work_id as uuid)
-    and durable.completion_event.revision > :revision
-  )))
-);
+-- CompletionSql.PROBE[0]
+select 1 as one;

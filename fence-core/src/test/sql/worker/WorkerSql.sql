@@ -1,3 +1,11 @@
+-- WorkerSql.CHECK_SERVER[0]
+select pg_catalog.set_config('statement_timeout', '0', true);
+
+-- WorkerSql.CHECK_SERVER[1]
+select durable.check_server();
+
+-- WorkerSql.CHECK_SERVER[2]: ServerSql.READ
+
 -- WorkerSql.DEREGISTER[0]
 update durable.worker
 set
@@ -19,11 +27,23 @@ select
 -- WorkerSql.UNLISTEN[0]: WakeSql.UNLISTEN
 
 -- WorkerSql.UPSERT
-insert into durable.worker (worker_id, display_name, epoch, idle_until)
+insert into durable.worker (
+  worker_id,
+  display_name,
+  epoch,
+  contracts,
+  heartbeat_interval,
+  idle_until
+)
 select
   cast(:worker_id as uuid),
   :display_name,
   cast(:epoch as uuid),
+  cast(
+    :contracts
+    as varchar[]
+  ),
+  (:interval_micros * interval '1 microsecond'),
   case
     when :idle then (pg_catalog.clock_timestamp() + (:ttl_micros * interval '1 microsecond'))
     else null
@@ -43,3 +63,32 @@ set
   heartbeat_at = pg_catalog.clock_timestamp(),
   idle_until = excluded.idle_until
 returning (durable.worker.drain_requested_at is not null) as drains;
+
+-- WorkerSql.WAKE_OTHERS[0]
+select pg_catalog.pg_notify(
+  'durable_work',
+  cast(chosen.worker_id as varchar)
+)
+from
+  (
+    select
+      contract_name,
+      count(*) as jobs
+    from unnest(cast(
+      :contracts
+      as varchar[]
+    )) as given (contract_name)
+    group by contract_name
+  ) as wanted,
+  lateral (
+    select durable.worker.worker_id
+    from durable.worker
+    where (
+      durable.worker.idle_until > pg_catalog.statement_timestamp()
+      and contract_name = any (
+        durable.worker.contracts
+      )
+    )
+    order by pg_catalog.random()
+    fetch next wanted.jobs rows only
+  ) as chosen;

@@ -20,6 +20,7 @@ class StatesTest {
     Set<String> states = literals(DispatchState.values());
     states.addAll(literals(FinalState.values()));
     states.add("succeeded"); // derived from the permit
+    states.add("pending"); // derived from the suspend reason
 
     assertThat(names(dev.handofffence.WorkState.values())).isEqualTo(states);
   }

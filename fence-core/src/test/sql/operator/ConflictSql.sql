@@ -1,0 +1,211 @@
+-- ConflictSql.ACKNOWLEDGE[0]: ConflictSql.DELETED
+
+-- ConflictSql.CONFLICTS
+select
+  oldest.entry,
+  oldest.kind,
+  reported.recorded_at,
+  reported.source,
+  reported.reference,
+  reported.result,
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at
+from
+  (
+    select durable.open_conflict.scope_key, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind
+    from durable.open_conflict
+    order by durable.open_conflict.work_id, durable.open_conflict.entry
+    fetch next 1000 rows only
+  ) as oldest,
+  lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
+        )
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = oldest.scope_key
+      and durable.work_state.work_id = oldest.work_id
+    )
+    offset 0 rows
+  ) as job,
+  lateral (
+    select durable.outcome.recorded_at, durable.outcome.source, durable.outcome.reference, durable.outcome.result
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = oldest.scope_key
+      and durable.outcome.work_id = oldest.work_id
+      and durable.outcome.entry = oldest.entry
+    )
+    offset 0 rows
+  ) as reported
+order by oldest.work_id, oldest.entry;
+
+-- ConflictSql.DELETED
+with
+  deleted as (
+    delete from durable.conflict
+    where (
+      durable.conflict.scope_key = :scope_key
+      and durable.conflict.work_id = cast(:work_id as uuid)
+      and durable.conflict.entry = :entry
+    )
+    returning
+      durable.conflict.work_id,
+      durable.conflict.kind,
+      0 as lease_generation
+  ),
+  audit as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      pg_catalog.clock_timestamp(),
+      :scope_key,
+      deleted.lease_generation,
+      deleted.work_id,
+      :kind,
+      deleted.kind,
+      :actor,
+      :reason
+    from deleted
+    returning durable.work_event.work_id
+  )
+select deleted.kind
+from deleted;
+
+-- ConflictSql.LIST[0]
+select
+  pg_catalog.set_config(
+    'durable.scopes',
+    coalesce(
+      cast(
+        array_agg(distinct oldest.scope_key)
+        as varchar
+      ),
+      ''
+    ),
+    true
+  ),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true)
+from (
+  select durable.open_conflict.scope_key, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind
+  from durable.open_conflict
+  order by durable.open_conflict.work_id, durable.open_conflict.entry
+  fetch next 1000 rows only
+) as oldest;
+
+-- ConflictSql.LIST[1]: ConflictSql.CONFLICTS

@@ -1,0 +1,162 @@
+-- FailingCallSql.CALLS
+select
+  target.ordinality,
+  failing.source,
+  failing.calls,
+  failing.next_call_at,
+  failing.exception_class
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select
+      durable.failing_call.source,
+      durable.failing_call.calls,
+      durable.failing_call.due_at as next_call_at,
+      durable.failing_call.exception_class
+    from durable.failing_call
+    where (
+      durable.failing_call.scope_key = :scope_key
+      and durable.failing_call.work_id = target.work_id
+    )
+    fetch next 1 rows only
+  ) as failing;
+
+-- FailingCallSql.COUNTS
+select
+  durable.contract.name,
+  failing.source,
+  cast(
+    count(*)
+    as bigint
+  ) as number
+from
+  unnest(cast(
+    :scope_keys
+    as bigint[]
+  )) as given (scope_key),
+  lateral (
+    select durable.failing_call.work_id, durable.failing_call.contract_key, durable.failing_call.source
+    from durable.failing_call
+    where durable.failing_call.scope_key = given.scope_key
+    offset 0 rows
+  ) as failing,
+  durable.contract
+where durable.contract.contract_key = failing.contract_key
+group by durable.contract.name, failing.source;
+
+-- FailingCallSql.ERRORS
+select
+  durable.attempt_error.recorded_at,
+  durable.attempt_error.scope_key,
+  durable.attempt_error.number,
+  durable.attempt_error.slot,
+  durable.attempt_error.work_id,
+  durable.attempt_error.source,
+  durable.attempt_error.exception_class,
+  durable.attempt_error.message,
+  durable.attempt_error.stack_trace
+from durable.attempt_error
+where (
+  durable.attempt_error.scope_key = :scope_key
+  and durable.attempt_error.work_id = cast(:work_id as uuid)
+)
+order by durable.attempt_error.recorded_at;
+
+-- FailingCallSql.RETRY
+with
+  callbacks as (
+    update durable.completion_event
+    set
+      due_at = least(
+        durable.completion_event.due_at,
+        pg_catalog.clock_timestamp()
+      )
+    where (ctid = any (array(select locked.location
+    from
+      unnest(cast(
+        :target_command_id
+        as varchar[]
+      ), cast(
+        :target_work_id
+        as uuid[]
+      )) with ordinality as target (command_id, work_id, ordinality),
+      lateral (
+        select ctid as location
+        from durable.completion_event
+        where (
+          scope_key = :scope_key
+          and completion_event.work_id = target.work_id
+          and ((durable.completion_event.due_at is not null) is true)
+        )
+        for no key update skip locked
+      ) as locked
+    )))
+    returning completion_event.work_id
+  ),
+  reconcilers as (
+    update durable.dispatch
+    set
+      reconcile_at = least(
+        durable.dispatch.reconcile_at,
+        pg_catalog.clock_timestamp()
+      )
+    where (ctid = any (array(select locked.location
+    from
+      unnest(cast(
+        :target_command_id
+        as varchar[]
+      ), cast(
+        :target_work_id
+        as uuid[]
+      )) with ordinality as target (command_id, work_id, ordinality),
+      lateral (
+        select ctid as location
+        from durable.dispatch
+        where (
+          scope_key = :scope_key
+          and dispatch.work_id = target.work_id
+          and ((durable.dispatch.reconcile_at is not null) is true)
+        )
+        for no key update skip locked
+      ) as locked
+    )))
+    returning dispatch.work_id
+  ),
+  changed(work_id, lease_generation) as (
+    select callbacks.work_id, 0
+    from callbacks
+    union
+    select reconcilers.work_id, 0
+    from reconcilers
+  ),
+  audit as (
+    insert into durable.work_event (
+      recorded_at,
+      scope_key,
+      lease_generation,
+      work_id,
+      event,
+      code,
+      actor,
+      reason
+    )
+    select
+      pg_catalog.clock_timestamp(),
+      :scope_key,
+      changed.lease_generation,
+      changed.work_id,
+      :kind,
+      null,
+      :actor,
+      :reason
+    from changed
+    returning durable.work_event.work_id
+  )
+select changed.work_id
+from changed;

@@ -1,0 +1,37 @@
+-- FailoverSql.ACKNOWLEDGE
+update durable.failover
+set
+  acknowledged_at = pg_catalog.clock_timestamp(),
+  actor = :actor,
+  reason = :reason
+where (
+  durable.failover.failover_id = :failover_id
+  and durable.failover.acknowledged_at is null
+);
+
+-- FailoverSql.CONFIRM_NO_DATA_LOSS
+select durable.confirm_no_data_loss(:failover_id, :actor, :reason) as cleared;
+
+-- FailoverSql.LIST
+select
+  durable.failover.failover_id,
+  durable.failover.detected_at,
+  durable.failover.kind,
+  durable.failover.lossless,
+  durable.failover.ambiguous_jobs,
+  durable.failover.acknowledged_at,
+  durable.failover.actor,
+  durable.failover.reason
+from durable.failover
+order by durable.failover.failover_id desc;
+
+-- FailoverSql.PREAMBLE
+select (case
+  when pg_catalog.current_setting('synchronous_commit') in (
+    'on', 'remote_apply'
+  ) then pg_catalog.current_setting('synchronous_commit')
+  else pg_catalog.set_config('synchronous_commit', 'on', true)
+end || pg_catalog.set_config('client_min_messages', 'warning', true));
+
+-- FailoverSql.PREPARE_SWITCHOVER
+select durable.prepare_switchover((:pause_micros * interval '1 microsecond'));

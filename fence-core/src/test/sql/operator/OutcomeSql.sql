@@ -1,0 +1,128 @@
+-- OutcomeSql.INSERT[0]
+insert into durable.outcome (
+  scope_key,
+  work_id,
+  entry,
+  lease_generation,
+  kind,
+  source,
+  reference,
+  code,
+  result
+)
+values (
+  :scope_key,
+  cast(:work_id as uuid),
+  :entry,
+  :generation,
+  :outcome_kind,
+  :actor,
+  nullif(:reference, ''),
+  :code,
+  (cast(
+    :result
+    as bytea[]
+  ))[1]
+);
+
+-- OutcomeSql.INSERT[1]
+insert into durable.work_event (
+  scope_key,
+  work_id,
+  lease_generation,
+  event,
+  code,
+  actor,
+  reason
+)
+values (
+  :scope_key,
+  cast(:work_id as uuid),
+  :generation,
+  :event,
+  :code,
+  :actor,
+  nullif(:reference, '')
+);
+
+-- OutcomeSql.INSERT_CONFLICT[0]
+insert into durable.conflict (scope_key, work_id, entry, kind)
+values (
+  :scope_key,
+  cast(:work_id as uuid),
+  :entry,
+  :conflict_kind
+);
+
+-- OutcomeSql.MARK[0]
+update durable.dispatch
+set
+  has_outcome = true,
+  confirmed = (
+    durable.dispatch.confirmed
+    or :outcome_kind = 'applied'
+  ),
+  ambiguous = (
+    durable.dispatch.ambiguous
+    or not (:is_rejected)
+  ),
+  revision = (durable.dispatch.revision + 1)
+where (
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
+);
+
+-- OutcomeSql.MARK[1]
+update durable.permit
+set
+  reported_state = coalesce(durable.permit.reported_state, durable.permit.state),
+  state = case
+    when :is_rejected then cast('no_effect' as durable.permit_state)
+    else cast('unresolved' as durable.permit_state)
+  end,
+  resolved_at = pg_catalog.clock_timestamp(),
+  reference = coalesce(
+    durable.permit.reference,
+    nullif(:reference, '')
+  )
+where (
+  durable.permit.scope_key = :scope_key
+  and durable.permit.work_id = cast(:work_id as uuid)
+  and durable.permit.lease_generation = :generation
+);
+
+-- OutcomeSql.OUTCOMES
+select
+  durable.outcome.kind,
+  durable.outcome.source,
+  durable.outcome.lease_generation,
+  durable.outcome.reference,
+  durable.outcome.code,
+  durable.outcome.result
+from durable.outcome
+where (
+  durable.outcome.scope_key = :scope_key
+  and durable.outcome.work_id = cast(:work_id as uuid)
+)
+order by durable.outcome.entry;
+
+-- OutcomeSql.PERMITS
+select
+  durable.permit.lease_generation,
+  durable.permit.lease_owner,
+  durable.permit.state,
+  durable.permit.reference,
+  durable.permit.resolved_at,
+  durable.permit.result
+from durable.permit
+where (
+  durable.permit.scope_key = :scope_key
+  and durable.permit.work_id = cast(:work_id as uuid)
+)
+order by durable.permit.lease_generation;
+
+-- OutcomeSql.READ[0]: OutcomeSql.PERMITS
+-- OutcomeSql.READ[1]: OutcomeSql.OUTCOMES
+
+-- OutcomeSql.SET_LOCK_TIMEOUT[0]
+select pg_catalog.set_config('lock_timeout', :lock_timeout, true);

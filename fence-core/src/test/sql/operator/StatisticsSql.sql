@@ -1,0 +1,121 @@
+-- StatisticsSql.ATTEMPTS
+select
+  durable.attempt_rollup.bucket,
+  coalesce(
+    cast(
+      sum(durable.attempt_rollup.attempts) filter (where durable.attempt_rollup.kind = 'succeeded')
+      as bigint
+    ),
+    0
+  ) as succeeded,
+  coalesce(
+    cast(
+      sum(durable.attempt_rollup.attempts) filter (where durable.attempt_rollup.kind = 'error')
+      as bigint
+    ),
+    0
+  ) as errors,
+  coalesce(
+    cast(
+      sum(durable.attempt_rollup.attempts) filter (where durable.attempt_rollup.kind = 'declined')
+      as bigint
+    ),
+    0
+  ) as declined
+from durable.attempt_rollup
+where (
+  durable.attempt_rollup.minutes = :minutes
+  and durable.attempt_rollup.bucket > (pg_catalog.now() + make_interval(secs => -(:period_seconds)))
+  and :contract in (
+    '', durable.attempt_rollup.contract_name
+  )
+)
+group by durable.attempt_rollup.bucket;
+
+-- StatisticsSql.BACKLOG
+select
+  durable.backlog_sample.bucket,
+  coalesce(
+    cast(
+      sum(durable.backlog_sample.jobs) filter (where durable.backlog_sample.contract_name = :contract)
+      as bigint
+    ),
+    0
+  ) as backlog
+from durable.backlog_sample
+where durable.backlog_sample.minutes = :minutes
+group by durable.backlog_sample.bucket
+order by durable.backlog_sample.bucket;
+
+-- StatisticsSql.CAUSES
+select
+  durable.attempt_rollup.contract_name,
+  durable.attempt_rollup.kind,
+  durable.attempt_rollup.code,
+  durable.attempt_rollup.exception_class,
+  coalesce(
+    cast(
+      sum(durable.attempt_rollup.attempts) filter (where durable.attempt_rollup.kind = 'error')
+      as bigint
+    ),
+    0
+  ) as errors,
+  coalesce(
+    cast(
+      sum(durable.attempt_rollup.attempts) filter (where durable.attempt_rollup.kind = 'declined')
+      as bigint
+    ),
+    0
+  ) as declined,
+  min(durable.attempt_rollup.first_at) as first_seen,
+  max(durable.attempt_rollup.last_at) as last_seen,
+  (array_agg(durable.attempt_rollup.latest_work_id order by durable.attempt_rollup.last_at desc))[1] as latest
+from durable.attempt_rollup
+where (
+  durable.attempt_rollup.minutes = :minutes
+  and durable.attempt_rollup.bucket > (pg_catalog.now() + make_interval(secs => -(:period_seconds)))
+  and :contract in (
+    '', durable.attempt_rollup.contract_name
+  )
+  and not (durable.attempt_rollup.kind = 'succeeded')
+)
+group by durable.attempt_rollup.contract_name, durable.attempt_rollup.kind, durable.attempt_rollup.code, durable.attempt_rollup.exception_class
+order by
+  (durable.attempt_rollup.kind = 'declined'),
+  (max(durable.attempt_rollup.last_at) < (pg_catalog.now() + make_interval(secs => -300))),
+  sum(durable.attempt_rollup.attempts) desc,
+  first_seen
+fetch next 100 rows only;
+
+-- StatisticsSql.CLOCK
+select pg_catalog.now() as read_at;
+
+-- StatisticsSql.CONTRACTS
+select distinct durable.contract.name
+from durable.contract
+order by durable.contract.name;
+
+-- StatisticsSql.READ[0]: StatisticsSql.CLOCK
+-- StatisticsSql.READ[1]: StatisticsSql.CONTRACTS
+-- StatisticsSql.READ[2]: StatisticsSql.ATTEMPTS
+-- StatisticsSql.READ[3]: StatisticsSql.BACKLOG
+-- StatisticsSql.READ[4]: StatisticsSql.RECENT_BACKLOG
+-- StatisticsSql.READ[5]: StatisticsSql.CAUSES
+
+-- StatisticsSql.RECENT_BACKLOG
+select
+  durable.backlog_sample.bucket,
+  coalesce(
+    cast(
+      sum(durable.backlog_sample.jobs) filter (where durable.backlog_sample.contract_name = :contract)
+      as bigint
+    ),
+    0
+  ) as backlog
+from durable.backlog_sample
+where (
+  durable.backlog_sample.minutes = 1
+  and durable.backlog_sample.bucket > (pg_catalog.now() + make_interval(secs => -300))
+)
+group by durable.backlog_sample.bucket
+order by durable.backlog_sample.bucket;

@@ -1,0 +1,71 @@
+-- ScopeWriteSql.BEGIN[0]
+SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+
+-- ScopeWriteSql.BEGIN[1]
+select
+  pg_catalog.set_config('lock_timeout', '10s', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- ScopeWriteSql.BEGIN[2]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  durable.check_server(),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  ),
+  pg_catalog.pg_advisory_xact_lock_shared(:scope_key),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:scope_key])
+  end;
+
+-- ScopeWriteSql.BEGIN[3]: StoreSql.READ
+
+-- ScopeWriteSql.BLOCKED_HANDOFFS
+select l.pid from pg_catalog.pg_locks l
+where l.relation = 'durable.permit'::pg_catalog.regclass and l.mode = 'RowShareLock'
+  and l.database = (select oid from pg_catalog.pg_database where datname = pg_catalog.current_database())
+  and l.pid in (select pid from pg_catalog.pg_locks where not granted)
+;
+
+-- ScopeWriteSql.ENTER[0]
+SAVEPOINT durable_write;
+
+-- ScopeWriteSql.ENTER[1]: ScopeWriteSql.READ_SCOPES
+-- ScopeWriteSql.ENTER[2]: ScopeWriteSql.BEGIN[2]
+-- ScopeWriteSql.ENTER[3]: StoreSql.READ
+
+-- ScopeWriteSql.LEAVE[0]
+select pg_catalog.set_config('durable.scopes', :callers_scopes, true);
+
+-- ScopeWriteSql.LEAVE[1]
+RELEASE SAVEPOINT durable_write;
+
+-- ScopeWriteSql.LOCK[0]: ScopeWriteSql.BEGIN[2]
+-- ScopeWriteSql.LOCK[1]: StoreSql.READ
+
+-- ScopeWriteSql.READ_SCOPES
+select coalesce(
+  pg_catalog.current_setting('durable.scopes', true),
+  ''
+) as scopes;
+
+-- ScopeWriteSql.SAVEPOINT.release: ScopeWriteSql.LEAVE[1]
+-- ScopeWriteSql.SAVEPOINT.rollback
+ROLLBACK TO SAVEPOINT durable_write;
+
+-- ScopeWriteSql.SAVEPOINT.set: ScopeWriteSql.ENTER[0]
