@@ -626,7 +626,7 @@
         <module>internal/benchmarks</module>
       </modules>
     </profile>
-    <!-- mvn -q -Pbenchmarks -Dbench=throughput: builds and runs one benchmark. -->
+    <!-- mvn -q -Pbenchmarks -Dbench=all: builds and runs the benchmarks. -->
     <profile>
       <id>bench</id>
       <activation>

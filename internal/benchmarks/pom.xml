@@ -12,22 +12,32 @@
 
   <artifactId>benchmarks</artifactId>
   <name>Handoff Fence: benchmarks</name>
-  <description>Speed of the library beside plain JDBC and other Java job libraries; not published.</description>
+  <description>Compares the same payment on this library, db-scheduler and plain JDBC. Not published.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
-
-    <transaction-outbox.version>4.2.268</transaction-outbox.version>
-    <jobrunr.version>8.7.0</jobrunr.version>
-    <dbos.version>1.1.0-m6</dbos.version>
-    <quartz.version>2.5.2</quartz.version>
-    <jmh.version>1.37</jmh.version>
+    <!-- Overrides versions from the parent POM, which would take precedence over the Spring Boot BOM. -->
+    <flyway.version>11.7.2</flyway.version>
+    <hikaricp.version>6.3.3</hikaricp.version>
+    <spring.version>6.2.19</spring.version>
   </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>${spring-boot.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
       <groupId>dev.handofffence</groupId>
-      <artifactId>fence-core</artifactId>
+      <artifactId>fence-spring-boot-starter</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.handofffence</groupId>
@@ -35,8 +45,14 @@
       <scope>compile</scope>
     </dependency>
     <dependency>
-      <groupId>com.zaxxer</groupId>
-      <artifactId>HikariCP</artifactId>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jdbc</artifactId>
+      <exclusions>
+        <exclusion><!-- test-support provides the logger -->
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-logging</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
@@ -66,37 +82,6 @@
       <artifactId>db-scheduler</artifactId>
       <version>${db-scheduler.version}</version>
     </dependency>
-    <dependency>
-      <groupId>com.gruelbox</groupId>
-      <artifactId>transactionoutbox-core</artifactId>
-      <version>${transaction-outbox.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.jobrunr</groupId>
-      <artifactId>jobrunr</artifactId>
-      <version>${jobrunr.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.dbos</groupId>
-      <artifactId>transact</artifactId>
-      <version>${dbos.version}</version>
-      <exclusions>
-        <exclusion><!-- an older one than Testcontainers brings; nobody needs either -->
-          <groupId>org.jetbrains</groupId>
-          <artifactId>annotations</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.quartz-scheduler</groupId>
-      <artifactId>quartz</artifactId>
-      <version>${quartz.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-      <version>${jmh.version}</version>
-    </dependency>
 
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -110,26 +95,8 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
-    <!-- The other half of the parent's profile: mvn -q -Pbenchmarks -Dbench=throughput -->
+    <!-- The other half of the parent's profile: mvn -q -Pbenchmarks -Dbench=all -->
     <profile>
       <id>bench</id>
       <activation>
@@ -138,17 +105,10 @@
         </property>
       </activation>
       <properties>
-        <bench.quick>false</bench.quick>
+        <bench.short>false</bench.short>
         <bench.rounds />
-        <bench.millis />
-        <bench.warmUpMillis />
-        <bench.contenders />
-        <bench.scopes />
-        <bench.orderedKeys>false</bench.orderedKeys>
-        <bench.pickUps />
-        <bench.growth />
-        <bench.pending />
-        <bench.pendingScopes />
+        <bench.scale />
+        <bench.page />
       </properties>
       <build>
         <plugins>
@@ -164,23 +124,20 @@
                 </goals>
                 <configuration>
                   <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.basedir}/../..</workingDirectory>
                   <arguments>
-                    <argument>-Dbench.quick=${bench.quick}</argument>
+                    <argument>-Xms512m</argument>
+                    <argument>-Xmx512m</argument>
+                    <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=warn</argument>
+                    <argument>-Dbench.short=${bench.short}</argument>
                     <argument>-Dbench.rounds=${bench.rounds}</argument>
-                    <argument>-Dbench.millis=${bench.millis}</argument>
-                    <argument>-Dbench.warmUpMillis=${bench.warmUpMillis}</argument>
-                    <argument>-Dbench.contenders=${bench.contenders}</argument>
-                    <argument>-Dbench.scopes=${bench.scopes}</argument>
-                    <argument>-Dbench.orderedKeys=${bench.orderedKeys}</argument>
-                    <argument>-Dbench.pickUps=${bench.pickUps}</argument>
-                    <argument>-Dbench.growth=${bench.growth}</argument>
-                    <argument>-Dbench.pending=${bench.pending}</argument>
-                    <argument>-Dbench.pendingScopes=${bench.pendingScopes}</argument>
+                    <argument>-Dbench.scale=${bench.scale}</argument>
+                    <argument>-Dbench.page=${bench.page}</argument>
                     <argument>-Dorg.jooq.no-logo=true</argument>
                     <argument>-Dorg.jooq.no-tips=true</argument>
                     <argument>-classpath</argument>
                     <classpath />
-                    <argument>dev.handofffence.benchmarks.run.Benchmarks</argument>
+                    <argument>dev.handofffence.benchmarks.Benchmarks</argument>
                     <argument>${bench}</argument>
                   </arguments>
                 </configuration>

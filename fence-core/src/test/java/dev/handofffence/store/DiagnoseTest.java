@@ -30,6 +30,20 @@ class DiagnoseTest {
     }
   }
 
+  @Test
+  void citusExtension_isReported() {
+    assertThat(messages("Citus ")).isEmpty();
+
+    // The test server does not have Citus, so only its catalog entry is created.
+    database.execute(
+        """
+        INSERT INTO pg_extension (oid, extname, extowner, extnamespace, extrelocatable, extversion)
+        SELECT 1, 'citus', extowner, extnamespace, false, '14.0-1' FROM pg_extension LIMIT 1
+        """);
+
+    assertThat(messages("Citus ")).singleElement().asString().contains("14.0-1", "not supported");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -129,7 +129,7 @@ final class DoctorSql {
                   DSL.inline(StoreSql.EPOCH_LOCK_KEY))
               .coerce(NUMBER, ROLE, NAME));
 
-  /** Server settings that risk lost commits or unbounded table growth. */
+  /** Server settings and extensions that risk lost commits or unbounded table growth. */
   static final Statement SERVER =
       Statement.ofRows(
           resultQuery(
@@ -139,6 +139,8 @@ final class DoctorSql {
                   where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
                   union all
                   select 'standby', 'on' where pg_is_in_recovery()
+                  union all
+                  select 'citus', e.extversion from pg_catalog.pg_extension e where e.extname = 'citus'
                   """)
               .coerce(NAME, SETTING));
 

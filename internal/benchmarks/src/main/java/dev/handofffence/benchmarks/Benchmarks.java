@@ -1,0 +1,149 @@
+package dev.handofffence.benchmarks;
+
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** Runs the benchmarks. The options are described in docs/performance.md. */
+public final class Benchmarks {
+
+  static final String URL_VARIABLE = "FENCE_BENCH_JDBC_URL";
+  private static final Path OUTPUT = Path.of("target", "benchmarks");
+
+  private final boolean shortMode = Boolean.getBoolean("bench.short");
+  private final int rounds = Integer.parseInt(option("rounds", shortMode ? "1" : "3"));
+  private final double scale = Double.parseDouble(option("scale", shortMode ? "0.02" : "1"));
+  private final String page = option("page", "");
+  private final List<String> selection;
+  private final Report report = new Report();
+
+  private Benchmarks(List<String> selection) {
+    this.selection = selection;
+    List<String> known =
+        Stream.concat(
+                Stream.of("all", "throughput", "workers", "heap"),
+                Stream.of(Workload.values()).map(Workload::key))
+            .toList();
+    if (!known.containsAll(selection)) {
+      throw new IllegalArgumentException("Unknown workload in " + selection + "; use " + known);
+    } else if (rounds < 1 || scale <= 0) {
+      throw new IllegalArgumentException("bench.rounds and bench.scale must be positive");
+    } else if (shortMode && !page.isEmpty()) {
+      throw new IllegalArgumentException("bench.short is a smoke test and cannot write bench.page");
+    }
+  }
+
+  /** Runs the workloads in the first argument, a comma-separated list. */
+  public static void main(String[] arguments) throws Exception {
+    var benchmarks =
+        new Benchmarks(List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1)));
+    String url = System.getenv(URL_VARIABLE);
+    if (url != null) {
+      benchmarks.run(url);
+      return;
+    }
+    try (var server = PostgresServer.startDurable()) {
+      DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES)
+          .execute("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
+      server.restartInOrder();
+      benchmarks.report.addNote(
+          "The embedded server is not an optimized build. Set `"
+              + URL_VARIABLE
+              + "` for representative results.");
+      benchmarks.run(server.setting());
+    }
+  }
+
+  private void run(String url) throws Exception {
+    Files.createDirectories(OUTPUT);
+    try (var database = new Database(url)) {
+      database.create();
+      report.addNote(
+          Report.format(
+              "Measured on %d cores (load average %.1f at the start), JDK %d, %s, with:",
+              Runtime.getRuntime().availableProcessors(),
+              ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage(),
+              Runtime.version().feature(),
+              database.describe()));
+      report.addNote(
+          Report.format(
+              "`mvn -q -Pbenchmarks -Dbench=%s -Dbench.scale=%s%s`",
+              String.join(",", selection), scale, shortMode ? " -Dbench.short" : ""));
+      runRounds(database);
+      if (isSelected("workers")) {
+        report.addNote(ManyWorkers.run(database, scaled(200)));
+      }
+      if (isSelected("heap")) {
+        report.addNote(SmallHeap.run(database, scaled(1_000_000)));
+      }
+    }
+    System.out.println(report.markdown());
+    save();
+  }
+
+  private void runRounds(Database database) throws Exception {
+    try (var pool = Database.pool(database.url(), Database.POOL_SIZE)) {
+      for (int round = shortMode ? 1 : 0; round <= rounds; round++) {
+        for (Workload workload : Workload.values()) {
+          if (isSelected(workload.key()) || isSelected("throughput")) {
+            compare(database, pool, workload, round);
+          }
+        }
+      }
+    }
+  }
+
+  /** Runs one round. Round 0 is the warm-up. */
+  private void compare(Database database, DataSource pool, Workload workload, int round)
+      throws Exception {
+    List<Library> order = new ArrayList<>(workload.libraries());
+    Collections.rotate(order, round);
+    Map<Library, Sample> samples = new EnumMap<>(Library.class);
+    for (Library library : order) {
+      Sample sample = Trial.run(database, pool, workload, library, scaled(workload.jobs));
+      samples.put(library, sample);
+      Files.writeString(
+          OUTPUT.resolve(workload.key() + "-" + library.name().toLowerCase(Locale.ROOT) + ".csv"),
+          sample.profile());
+      System.out.printf(
+          "%-8s %-15s %-15s %,7.0f jobs/s%n",
+          round == 0 ? "warm-up" : "round " + round,
+          workload.key(),
+          library.title,
+          sample.jobsPerSecond());
+    }
+    if (round > 0) {
+      report.addRound(workload, samples);
+      save(); // An interrupted run keeps its completed rounds.
+    }
+  }
+
+  private void save() throws IOException {
+    report.write(page.isEmpty() ? OUTPUT.resolve("results.md") : Path.of(page));
+  }
+
+  private boolean isSelected(String key) {
+    return selection.contains("all") || selection.contains(key);
+  }
+
+  private int scaled(int jobs) {
+    return Math.max(20, (int) Math.round(jobs * scale));
+  }
+
+  private static String option(String name, String defaultValue) {
+    String value = System.getProperty("bench." + name, "");
+    return value.isEmpty() ? defaultValue : value;
+  }
+}

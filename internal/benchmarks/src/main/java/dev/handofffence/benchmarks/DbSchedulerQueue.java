@@ -1,0 +1,77 @@
+package dev.handofffence.benchmarks;
+
+import com.github.kagkarlsson.scheduler.Scheduler;
+import com.github.kagkarlsson.scheduler.SchedulerClient;
+import com.github.kagkarlsson.scheduler.task.TaskInstance;
+import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
+import com.github.kagkarlsson.scheduler.task.helper.Tasks;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** db-scheduler with lock-and-fetch polling, its strategy for high throughput. */
+final class DbSchedulerQueue implements JobQueue {
+
+  private static final ThreadLocal<Connection> TRANSACTION = new ThreadLocal<>();
+
+  private final Shop shop;
+  private final OneTimeTask<String> task;
+  private final SchedulerClient client;
+
+  DbSchedulerQueue(Shop shop) {
+    this.shop = shop;
+    this.task =
+        Tasks.oneTime("charge", String.class)
+            .execute((job, context) -> shop.run(Integer.parseInt(job.getData())));
+    DataSource transactionAware =
+        new DelegatingDataSource(shop.pool) {
+          @Override
+          public Connection getConnection() throws SQLException {
+            Connection current = TRANSACTION.get();
+            return current == null ? super.getConnection() : current;
+          }
+        };
+    this.client = SchedulerClient.Builder.create(transactionAware, task).build();
+  }
+
+  @Override
+  public void enqueue(Connection transaction, int order) throws SQLException {
+    TRANSACTION.set(
+        new SingleConnectionDataSource(transaction, /* suppressClose= */ true).getConnection());
+    try {
+      client.scheduleIfNotExists(instance(order), Instant.now());
+    } finally {
+      TRANSACTION.remove();
+    }
+  }
+
+  @Override
+  public void enqueueAll(List<Integer> orders) {
+    client.scheduleBatch(
+        orders.stream().<TaskInstance<?>>map(this::instance).toList(), Instant.now());
+  }
+
+  @Override
+  public AutoCloseable startWorker() {
+    DSL.using(shop.pool, SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
+    Scheduler scheduler =
+        Scheduler.create(shop.pool, task)
+            .threads(shop.workload.concurrency())
+            .pollUsingLockAndFetch(1, 4)
+            .pollingInterval(Duration.ofMillis(100))
+            .build();
+    scheduler.start();
+    return scheduler::stop;
+  }
+
+  private TaskInstance<String> instance(int order) {
+    return task.instance("order-" + order, Integer.toString(order));
+  }
+}

@@ -1,0 +1,105 @@
+package dev.handofffence.benchmarks;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.util.List;
+import org.jooq.DSLContext;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+
+/** This library, with default settings except for the concurrency. */
+final class FenceQueue implements JobQueue {
+
+  private final Shop shop;
+  private final WorkQueue queue;
+  private final WorkContract<String, String> contract;
+  private final Charge executor;
+
+  FenceQueue(Shop shop) {
+    this.shop = shop;
+    this.queue = WorkQueue.of(shop.pool);
+    var safety =
+        shop.workload == Workload.EMPTY ? ProviderSafety.IDEMPOTENT : ProviderSafety.PROVIDER_KEYED;
+    var charge = WorkContract.of(shop.workload.key(), String.class, String.class, safety);
+    this.contract = shop.workload.marksPaid() ? charge.notifyOnCompletion() : charge;
+    this.executor = shop.workload.marksPaid() ? new ChargeAndMarkPaid() : new Charge();
+  }
+
+  @Override
+  public void enqueue(Connection transaction, int order) {
+    queue.in(transaction).enqueue(contract.request("order-" + order, Integer.toString(order)));
+  }
+
+  @Override
+  public void enqueueAll(List<Integer> orders) {
+    queue.enqueueAllAndCommit(
+        orders.stream()
+            .map(order -> contract.request("order-" + order, order.toString()))
+            .toList());
+  }
+
+  @Override
+  public AutoCloseable startWorker() {
+    return shop.workload.usesSpring() ? startSpring() : startWorker(shop.workload.concurrency());
+  }
+
+  Worker startWorker(int concurrency) {
+    return Worker.builder(queue).register(executor).concurrency(concurrency).start();
+  }
+
+  private AutoCloseable startSpring() {
+    return new SpringApplicationBuilder(Application.class)
+        .properties(
+            "spring.main.banner-mode=off",
+            "spring.flyway.enabled=false",
+            "fence.worker.concurrency=" + shop.workload.concurrency())
+        .initializers(
+            context -> {
+              context.getBeanFactory().registerSingleton("dataSource", shop.pool);
+              context.getBeanFactory().registerSingleton("charge", executor);
+            })
+        .run();
+  }
+
+  @EnableAutoConfiguration
+  static final class Application {}
+
+  private class Charge implements WorkExecutor<String, String> {
+    @Override
+    public WorkContract<String, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      int order = Integer.parseInt(work.payload());
+      if (!shop.workload.sends()) {
+        shop.run(order);
+        return WorkExit.succeeded("done");
+      }
+      shop.begin(order);
+      return work.handOff(
+              tx -> {
+                tx.connection(connection -> shop.authorize(connection, order));
+                return true;
+              })
+          .thenSend(key -> shop.charge(order));
+    }
+  }
+
+  private final class ChargeAndMarkPaid extends Charge
+      implements WorkCompletionHandler<String, String> {
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) {
+      tx.connection(connection -> shop.markPaid(connection, Integer.parseInt(work.payload())));
+    }
+  }
+}

@@ -1,0 +1,17 @@
+package dev.handofffence.benchmarks;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+
+/** Runs the jobs of a {@link Shop} on one library. */
+interface JobQueue {
+
+  /** Enqueues one job in the caller's transaction. */
+  void enqueue(Connection transaction, int order) throws SQLException;
+
+  /** Creates a backlog. This is not measured. */
+  void enqueueAll(List<Integer> orders);
+
+  AutoCloseable startWorker();
+}

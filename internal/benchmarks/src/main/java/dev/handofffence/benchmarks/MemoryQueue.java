@@ -1,0 +1,32 @@
+package dev.handofffence.benchmarks;
+
+import java.sql.Connection;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** Runs the application's SQL on a thread pool, to show its cost without a durable queue. */
+final class MemoryQueue implements JobQueue {
+
+  private final Shop shop;
+  private final Queue<Integer> backlog = new ConcurrentLinkedQueue<>();
+
+  MemoryQueue(Shop shop) {
+    this.shop = shop;
+  }
+
+  @Override
+  public void enqueue(Connection transaction, int order) {
+    backlog.add(order);
+  }
+
+  @Override
+  public void enqueueAll(List<Integer> orders) {
+    backlog.addAll(orders);
+  }
+
+  @Override
+  public AutoCloseable startWorker() {
+    return Trial.inParallel(shop.workload.concurrency(), List.copyOf(backlog), shop::run);
+  }
+}

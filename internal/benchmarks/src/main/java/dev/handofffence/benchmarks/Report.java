@@ -1,0 +1,128 @@
+package dev.handofffence.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/** Collects samples and formats their medians as Markdown. */
+final class Report {
+
+  static final String START = "<!-- results:start -->";
+  static final String END = "<!-- results:end -->";
+  private static final String CHART = "images/throughput.svg";
+
+  private final Map<Workload, List<Map<Library, Sample>>> rounds = new EnumMap<>(Workload.class);
+  private final List<String> notes = new ArrayList<>();
+
+  void addRound(Workload workload, Map<Library, Sample> samples) {
+    rounds.computeIfAbsent(workload, key -> new ArrayList<>()).add(samples);
+  }
+
+  void addNote(String sentence) {
+    notes.add(sentence);
+  }
+
+  List<Workload> workloads() {
+    return List.copyOf(rounds.keySet());
+  }
+
+  double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
+    return middle(values(workload, library, metric));
+  }
+
+  String markdown() {
+    String tables =
+        rounds.isEmpty()
+            ? ""
+            : "![Jobs per second by workload and library]("
+                + CHART
+                + ")\n\n"
+                + ratios()
+                + "\n"
+                + details()
+                + "\n";
+    return tables + String.join("\n\n", notes) + "\n";
+  }
+
+  /** Replaces the marked section of a page, or creates the page, and writes the chart. */
+  void write(Path page) throws IOException {
+    String text = Files.exists(page) ? Files.readString(page) : START + END + "\n";
+    int start = text.indexOf(START);
+    int end = text.indexOf(END);
+    if (start < 0 || end < start) {
+      throw new IllegalArgumentException(page + " must contain " + START + " and " + END);
+    }
+    Files.createDirectories(page.resolveSibling("images"));
+    Files.writeString(page.resolveSibling(CHART), Chart.svg(this));
+    Files.writeString(
+        page, text.substring(0, start) + START + "\n\n" + markdown() + "\n" + text.substring(end));
+  }
+
+  private String ratios() {
+    var table =
+        new StringBuilder("| Workload | Throughput relative to db-scheduler | Range | Rounds |\n");
+    table.append("| --- | ---: | ---: | ---: |\n");
+    for (Workload workload : workloads()) {
+      double[] fence = values(workload, Library.FENCE, Sample::jobsPerSecond);
+      double[] peer = values(workload, Library.DB_SCHEDULER, Sample::jobsPerSecond);
+      double[] ratios =
+          IntStream.range(0, fence.length).mapToDouble(i -> fence[i] / peer[i]).sorted().toArray();
+      table.append(
+          format(
+              "| %s | %.2f | %.2f-%.2f | %d |\n",
+              workload.title, middle(ratios), ratios[0], ratios[ratios.length - 1], ratios.length));
+    }
+    return table.toString();
+  }
+
+  private String details() {
+    var table =
+        new StringBuilder(
+            """
+        | Workload | Library | Jobs/s | p99 (ms) | JVM CPU (ms/job) | Server CPU (ms/job) | Statements/job | Peak heap (MB) |
+        | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |
+        """);
+    for (Workload workload : workloads()) {
+      for (Library library : workload.libraries()) {
+        table.append(
+            format(
+                "| %s | %s | %,.0f | %,.0f | %.2f | %.2f | %.1f | %.0f |\n",
+                workload.title,
+                library.title,
+                median(workload, library, Sample::jobsPerSecond),
+                median(workload, library, Sample::p99Millis),
+                median(workload, library, Sample::jvmCpuMillis),
+                median(workload, library, Sample::serverCpuMillis),
+                median(workload, library, Sample::statements),
+                median(workload, library, Sample::heapMegabytes)));
+      }
+    }
+    return table.toString().replace("NaN", "n/a");
+  }
+
+  private double[] values(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
+    return rounds.getOrDefault(workload, List.of()).stream()
+        .map(round -> Objects.requireNonNull(round.get(library)))
+        .mapToDouble(metric)
+        .toArray();
+  }
+
+  private static double middle(double[] values) {
+    double[] sorted = Arrays.stream(values).sorted().toArray();
+    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
+  static String format(String format, Object... arguments) {
+    return String.format(Locale.ROOT, format, arguments);
+  }
+}

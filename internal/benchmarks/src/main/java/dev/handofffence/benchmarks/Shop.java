@@ -1,0 +1,179 @@
+package dev.handofffence.benchmarks;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.jooq.ConnectionRunnable;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The application under measurement: its SQL, its provider and its timings. Thread-safe. */
+final class Shop {
+
+  final DataSource pool;
+  final Workload workload;
+  private final DSLContext db;
+  private final TransactionTemplate spring;
+  private final CountDownLatch firstJob = new CountDownLatch(1);
+  private final CountDownLatch released = new CountDownLatch(1);
+  private final CountDownLatch remaining;
+  private final Map<Integer, Long> startNanos = new ConcurrentHashMap<>();
+  private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
+  private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
+
+  Shop(DataSource pool, Workload workload, int jobs) {
+    this.pool = pool;
+    this.workload = workload;
+    this.db = DSL.using(pool, SQLDialect.POSTGRES);
+    this.spring = new TransactionTemplate(new DataSourceTransactionManager(pool));
+    this.remaining = new CountDownLatch(jobs);
+  }
+
+  void createOrders(int count) {
+    db.execute("INSERT INTO orders SELECT generate_series(0, ? - 1)", count);
+    db.execute("ANALYZE orders");
+  }
+
+  void placeOrder(JobQueue queue, int order) {
+    begin(order);
+    inTransaction(
+        connection -> {
+          execute(connection, "INSERT INTO orders VALUES (?)", order);
+          queue.enqueue(connection, order);
+        });
+    end(order);
+  }
+
+  /** Runs a job without the fence. */
+  void run(int order) {
+    begin(order);
+    if (!workload.sends()) {
+      end(order);
+      return;
+    }
+    inTransaction(connection -> authorize(connection, order));
+    charge(order);
+    if (workload.marksPaid()) {
+      db.connection(connection -> markPaid(connection, order));
+    }
+  }
+
+  void authorize(Connection connection, int order) throws SQLException {
+    execute(connection, "SELECT active FROM customer WHERE id = ? % 1000 FOR UPDATE", order);
+    execute(connection, "INSERT INTO ledger VALUES (?) ON CONFLICT DO NOTHING", order);
+  }
+
+  String charge(int order) {
+    try {
+      TimeUnit.MILLISECONDS.sleep(workload.providerMillis());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+    charges.add(order);
+    if (!workload.marksPaid()) {
+      end(order);
+    }
+    return "charged";
+  }
+
+  void markPaid(Connection connection, int order) throws SQLException {
+    end(order); // Before the update, which includes its commit on only some libraries.
+    execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
+  }
+
+  /** Blocks until {@link #release}, which keeps worker startup out of the measurement. */
+  void begin(int order) {
+    firstJob.countDown();
+    await(released);
+    startNanos.putIfAbsent(order, System.nanoTime());
+  }
+
+  void end(int order) {
+    Long start = startNanos.remove(order);
+    if (start != null) {
+      latencyNanos.add(System.nanoTime() - start);
+      remaining.countDown();
+    }
+  }
+
+  void awaitFirstJob() {
+    await(firstJob);
+  }
+
+  void release() {
+    released.countDown();
+  }
+
+  void awaitLastJob() {
+    await(remaining);
+  }
+
+  double p99Millis() {
+    long[] sorted = latencyNanos.stream().mapToLong(Long::longValue).sorted().toArray();
+    return sorted[(int) Math.ceil(0.99 * sorted.length) - 1] / 1e6;
+  }
+
+  /** Fails if a library skipped or repeated any work. */
+  void verify(int jobs) {
+    int sent = workload.sends() ? jobs : 0;
+    require("charges", sent, charges.size());
+    require("charged orders", sent, charges.stream().distinct().count());
+    require("ledger rows", sent, db.fetchCount(DSL.table("ledger")));
+    require("orders", jobs, db.fetchCount(DSL.table("orders")));
+    require(
+        "paid orders",
+        workload.marksPaid() ? jobs : 0,
+        db.fetchCount(DSL.table("orders"), DSL.condition("paid")));
+  }
+
+  private static void require(String name, long expected, long actual) {
+    if (expected != actual) {
+      throw new IllegalStateException(
+          "Expected %d %s but found %d".formatted(expected, name, actual));
+    }
+  }
+
+  private void inTransaction(ConnectionRunnable body) {
+    if (workload.usesSpring()) {
+      spring.executeWithoutResult(
+          status ->
+              DSL.using(DataSourceUtils.getConnection(pool), SQLDialect.POSTGRES).connection(body));
+    } else {
+      db.connection(
+          connection -> {
+            connection.setAutoCommit(false);
+            body.run(connection);
+            connection.commit();
+          });
+    }
+  }
+
+  private static void execute(Connection connection, String sql, int order) throws SQLException {
+    try (var statement = connection.prepareStatement(sql)) {
+      statement.setInt(1, order);
+      statement.execute();
+    }
+  }
+
+  private static void await(CountDownLatch latch) {
+    try {
+      if (!latch.await(5, TimeUnit.MINUTES)) {
+        throw new IllegalStateException("Timed out waiting for " + latch.getCount() + " jobs");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.handofffence.benchmarks;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+
+/** Measures one workload on one library, starting from empty tables. */
+final class Trial {
+
+  private static final int PRODUCERS = 8;
+  private static final int BATCH_SIZE = 500;
+
+  /** Excludes eden, whose peak only reflects its configured size. */
+  private static final List<MemoryPoolMXBean> HEAP =
+      ManagementFactory.getMemoryPoolMXBeans().stream()
+          .filter(pool -> pool.getType() == MemoryType.HEAP && !pool.getName().contains("Eden"))
+          .toList();
+
+  private Trial() {}
+
+  static Sample run(
+      Database database, DataSource pool, Workload workload, Library library, int jobs)
+      throws Exception {
+    database.reset();
+    try (var monitor = new Monitor(database)) {
+      Shop shop = new Shop(pool, workload, jobs);
+      JobQueue queue = library.open(shop);
+      if (workload != Workload.ENQUEUE) {
+        createBacklog(shop, queue, jobs);
+      }
+      System.gc();
+      AutoCloseable threads =
+          workload == Workload.ENQUEUE
+              ? inParallel(PRODUCERS, orders(0, jobs), order -> shop.placeOrder(queue, order))
+              : queue.startWorker();
+      Sample sample;
+      try (threads) {
+        sample = measure(shop, monitor, jobs);
+      }
+      shop.verify(jobs);
+      return sample;
+    }
+  }
+
+  private static Sample measure(Shop shop, Monitor monitor, int jobs) throws InterruptedException {
+    shop.awaitFirstJob();
+    HEAP.forEach(MemoryPoolMXBean::resetPeakUsage);
+    monitor.resetStatements();
+    double serverCpu = monitor.serverCpuMillis();
+    double jvmCpu = Monitor.cpuMillis(ProcessHandle.current());
+    long start = System.nanoTime();
+    shop.release();
+    shop.awaitLastJob();
+    if (shop.workload != Workload.ENQUEUE) {
+      monitor.awaitEmptyQueues();
+    }
+    double seconds = (System.nanoTime() - start) / 1e9;
+    jvmCpu = Monitor.cpuMillis(ProcessHandle.current()) - jvmCpu;
+    serverCpu = monitor.serverCpuMillis() - serverCpu;
+    return new Sample(
+        jobs / seconds,
+        shop.p99Millis(),
+        jvmCpu / jobs,
+        serverCpu / jobs,
+        monitor.statements("%") / jobs,
+        HEAP.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
+        monitor.profile(jobs));
+  }
+
+  static void createBacklog(Shop shop, JobQueue queue, int jobs) {
+    shop.createOrders(jobs);
+    for (int from = 0; from < jobs; from += BATCH_SIZE) {
+      queue.enqueueAll(orders(from, Math.min(jobs, from + BATCH_SIZE)));
+    }
+  }
+
+  /** Starts an action for each order. Closing the result waits for all of them. */
+  static AutoCloseable inParallel(int threads, List<Integer> orders, IntConsumer action) {
+    ExecutorService executor = Executors.newFixedThreadPool(threads);
+    orders.forEach(order -> executor.execute(() -> action.accept(order)));
+    return () -> {
+      executor.shutdown();
+      executor.awaitTermination(1, TimeUnit.MINUTES);
+    };
+  }
+
+  private static List<Integer> orders(int from, int to) {
+    return IntStream.range(from, to).boxed().toList();
+  }
+}

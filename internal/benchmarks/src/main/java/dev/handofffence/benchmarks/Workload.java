@@ -1,0 +1,54 @@
+package dev.handofffence.benchmarks;
+
+import java.util.List;
+import java.util.Locale;
+
+/** A workload that all libraries run with the same application SQL. */
+enum Workload {
+  PAYMENT("Whole payment", 6_000),
+  SPRING_PAYMENT("Whole payment, Spring", 6_000),
+  SLOW_PROVIDER("Whole payment, 200 ms provider", 8_000),
+  HANDOFF("Handoff and send", 6_000),
+  SPRING_HANDOFF("Handoff and send, Spring", 6_000),
+  ENQUEUE("Enqueue in a transaction", 8_000),
+  EMPTY("Empty jobs", 40_000);
+
+  final String title;
+  final int jobs;
+
+  Workload(String title, int jobs) {
+    this.title = title;
+    this.jobs = jobs;
+  }
+
+  /** The name on the command line. */
+  String key() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  boolean sends() {
+    return this != ENQUEUE && this != EMPTY;
+  }
+
+  boolean marksPaid() {
+    return this == PAYMENT || this == SPRING_PAYMENT || this == SLOW_PROVIDER;
+  }
+
+  boolean usesSpring() {
+    return this == SPRING_PAYMENT || this == SPRING_HANDOFF;
+  }
+
+  int concurrency() {
+    return this == SLOW_PROVIDER ? 200 : 32;
+  }
+
+  int providerMillis() {
+    return this == SLOW_PROVIDER ? 200 : 0;
+  }
+
+  List<Library> libraries() {
+    return marksPaid() && !usesSpring()
+        ? List.of(Library.values())
+        : List.of(Library.FENCE, Library.DB_SCHEDULER);
+  }
+}

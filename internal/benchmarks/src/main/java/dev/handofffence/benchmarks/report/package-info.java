@@ -1,5 +1,0 @@
-/** Figures of a run, and what a reader sees of them. */
-@NullMarked
-package dev.handofffence.benchmarks.report;
-
-import org.jspecify.annotations.NullMarked;

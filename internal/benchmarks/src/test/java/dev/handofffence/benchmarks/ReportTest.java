@@ -1,0 +1,65 @@
+package dev.handofffence.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReportTest {
+
+  private final Report report = new Report();
+
+  @Test
+  void ratio_isTheMedianOfRatiosWithinRounds() {
+    addRound(100, 400);
+    addRound(200, 100);
+    addRound(300, 600);
+    addRound(900, 1000);
+
+    assertThat(report.markdown())
+        .contains("| Handoff and send | 0.70 | 0.25-2.00 | 4 |", "| Handoff Fence | 250 |", "n/a");
+  }
+
+  @Test
+  void write_replacesOnlyTheMarkedSection(@TempDir Path directory) throws IOException {
+    Path page =
+        Files.writeString(
+            directory.resolve("page.md"), "before" + Report.START + "stale" + Report.END + "after");
+    addRound(100, 400);
+
+    report.write(page);
+    report.write(page);
+
+    assertThat(page)
+        .content()
+        .startsWith("before")
+        .endsWith("after")
+        .doesNotContain("stale")
+        .containsOnlyOnce("throughput.svg");
+    assertThat(directory.resolve("images/throughput.svg"))
+        .content()
+        .contains("width=\"120\"", "width=\"480\"");
+  }
+
+  @Test
+  void write_rejectsAPageWithoutMarkers(@TempDir Path directory) throws IOException {
+    Path page = Files.writeString(directory.resolve("page.md"), "text");
+
+    assertThatThrownBy(() -> report.write(page)).hasMessageContaining(Report.START);
+    assertThat(page).hasContent("text");
+  }
+
+  private void addRound(double fence, double peer) {
+    report.addRound(
+        Workload.HANDOFF, Map.of(Library.FENCE, sample(fence), Library.DB_SCHEDULER, sample(peer)));
+  }
+
+  private static Sample sample(double rate) {
+    return new Sample(rate, 1, 1, Double.NaN, 1, 1, "");
+  }
+}

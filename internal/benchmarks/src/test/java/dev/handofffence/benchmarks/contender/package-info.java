@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.benchmarks.contender;
-
-import org.jspecify.annotations.NullMarked;

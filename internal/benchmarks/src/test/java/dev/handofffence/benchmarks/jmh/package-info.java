@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.benchmarks.jmh;
-
-import org.jspecify.annotations.NullMarked;

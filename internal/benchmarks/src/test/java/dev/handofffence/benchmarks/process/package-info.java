@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.benchmarks.process;
-
-import org.jspecify.annotations.NullMarked;

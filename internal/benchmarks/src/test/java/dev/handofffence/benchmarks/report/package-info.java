@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.benchmarks.report;
-
-import org.jspecify.annotations.NullMarked;

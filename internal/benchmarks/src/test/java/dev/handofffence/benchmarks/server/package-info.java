@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.benchmarks.server;
-
-import org.jspecify.annotations.NullMarked;
