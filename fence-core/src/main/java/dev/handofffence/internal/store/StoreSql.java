@@ -134,6 +134,8 @@ public final class StoreSql {
         set("enable_mergejoin", "off"),
         set("enable_material", "off"),
         set("enable_memoize", "off"),
+        // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
+        set("max_parallel_workers_per_gather", "0"),
         set("jit", "off"));
   }
 
