@@ -41,9 +41,8 @@ enum Fault {
       fixture.enqueue(PROVIDER_KEYED);
       HeldWorker late = fixture.hold(Breakpoint.STARTED);
       fixture.loseLeases();
-      HeldWorker current = fixture.hold(Breakpoint.SENT);
+      fixture.hold(Breakpoint.SENT); // stays held: its late success would repair the permit
       late.resume();
-      current.resume();
     }
 
     @Override
