@@ -1,2 +1,3 @@
 fence:
   schema.mode: deploy # migrate the library's schema at startup
+spring.jpa.open-in-view: false

@@ -1,6 +1,20 @@
 package shop;
 
+import com.stripe.param.PaymentIntentCreateParams;
 import java.util.UUID;
 
-/** The payload of a charge job. */
-record Charge(UUID orderId, int customerId, long cents) {}
+/** The payload of a charge job. It holds every request parameter, so retries are identical. */
+record Charge(UUID orderId, int customerId, String stripeCustomer, String method, long cents) {
+
+  PaymentIntentCreateParams toParams() {
+    return PaymentIntentCreateParams.builder()
+        .setAmount(cents)
+        .setCurrency("usd")
+        .setCustomer(stripeCustomer)
+        .setPaymentMethod(method)
+        .setConfirm(true)
+        .setOffSession(true)
+        .putMetadata("order", orderId.toString())
+        .build();
+  }
+}

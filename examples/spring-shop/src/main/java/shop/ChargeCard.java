@@ -1,24 +1,30 @@
 package shop;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
-import static dev.handofffence.WorkExit.failedWithoutEffect;
 
+import com.stripe.exception.StripeException;
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
 import org.jooq.DSLContext;
 import org.springframework.stereotype.Component;
 
-/** Charges the card for an order and updates the order when the job finishes. */
+/** Charges a saved payment method. The job's key is the order ID. */
 @Component
-record ChargeCard(PaymentProvider provider)
-    implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
+record ChargeCard(StripeGateway stripe, Orders orders)
+    implements WorkExecutor<Charge, String>,
+        WorkReconciler<Charge, String>,
+        WorkCompletionHandler<Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
       WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .provider(StripeGateway.PROVIDER)
           .notifyOnCompletion();
 
   @Override
@@ -28,24 +34,20 @@ record ChargeCard(PaymentProvider provider)
 
   @Override
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
-    return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
-        .ifDenied(failedWithoutEffect("not_authorized"))
-        .ifThrown(CardDeclined.class, e -> failedWithoutEffect("card_declined"))
-        .thenSend(key -> provider.charge(key, work.payload()));
+    return work.handOff(tx -> orders.mayCharge(work.payload().customerId()))
+        .ifDenied(WorkExit.failedWithoutEffect("not_authorized"))
+        .ifThrown(StripeException.class, StripeOutcomes::ofError)
+        .thenSubmit(key -> StripeOutcomes.ofPayment(stripe.charge(key, work.payload())));
   }
 
-  /** The row lock blocks a concurrent revocation until the handoff commits. */
-  private static boolean mayCharge(DSLContext tx, int customer) {
-    return tx.fetchSingle("select may_charge from customer where id = ? for share", customer)
-        .get(0, boolean.class);
+  @Override
+  public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation)
+      throws StripeException {
+    return stripe.findPayment(work).map(StripeOutcomes::evidence).orElseGet(Evidence::unknown);
   }
 
   @Override
   public void onCompletion(DSLContext tx, Work<Charge, String> work) {
-    tx.execute(
-        "update orders set payment = ?, reference = ? where id = ?",
-        work.code().orElse(work.state().name()),
-        work.result().orElse(null),
-        work.payload().orderId());
+    orders.recordPayment(work);
   }
 }

@@ -1,49 +1,110 @@
 package shop;
 
+import dev.handofffence.Work;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.LockModeType;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import org.jooq.DSLContext;
+import org.springframework.http.HttpStatus;
+import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
 
-/** Creates an order and enqueues its payment in one transaction. */
-@RestController
+/**
+ * Changes orders and their jobs atomically. Calls from an executor's callbacks join their
+ * transaction.
+ */
+@Service
+@Transactional
 class Orders {
 
-  private final DSLContext db;
+  private final EntityManager entities;
   private final WorkQueue queue;
 
-  Orders(DSLContext db, WorkQueue queue) {
-    this.db = db;
+  Orders(EntityManager entities, WorkQueue queue) {
+    this.entities = entities;
     this.queue = queue;
   }
 
-  @PostMapping("/orders")
-  @Transactional
-  public UUID create(@RequestParam("customer") int customer, @RequestParam("cents") long cents) {
-    Charge charge = new Charge(UUID.randomUUID(), customer, cents);
-    queue.enqueue(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
-    db.execute(
-        "insert into orders (id, customer_id, amount_cents) values (?, ?, ?)",
-        charge.orderId(),
-        customer,
-        cents);
-    return charge.orderId();
+  UUID create(int customerId, String method, long cents) {
+    Customer customer = load(Customer.class, customerId, LockModeType.NONE);
+    ShopOrder order = new ShopOrder();
+    order.customerId = customerId;
+    order.amountCents = cents;
+    Charge charge = new Charge(order.id, customerId, customer.stripeId, method, cents);
+    queue.enqueue(ChargeCard.CONTRACT.request(order.id.toString(), charge));
+    entities.persist(order);
+    return order.id;
   }
 
-  @GetMapping("/orders")
-  public List<Map<String, Object>> list() {
-    return db.fetch("select * from orders").intoMaps();
+  List<ShopOrder> list() {
+    return entities.createQuery("from ShopOrder", ShopOrder.class).getResultList();
   }
 
-  @PostMapping("/customers")
-  public void authorize(
-      @RequestParam("customer") int customer, @RequestParam("charge") boolean mayCharge) {
-    db.execute("update customer set may_charge = ? where id = ?", mayCharge, customer);
+  void authorize(int customerId, boolean mayCharge) {
+    load(Customer.class, customerId, LockModeType.PESSIMISTIC_WRITE).mayCharge = mayCharge;
+  }
+
+  /** The row lock blocks a concurrent revocation until the handoff commits. */
+  boolean mayCharge(int customerId) {
+    return load(Customer.class, customerId, LockModeType.PESSIMISTIC_READ).mayCharge;
+  }
+
+  boolean isCanceled(UUID id) {
+    return load(ShopOrder.class, id, LockModeType.PESSIMISTIC_READ).canceled;
+  }
+
+  void cancel(UUID id) {
+    queue.cancel(ChargeCard.CONTRACT, id.toString());
+    ShopOrder order = lock(id);
+    order.canceled = true;
+    if (order.payment.equals("paid")) {
+      refund(order);
+    }
+  }
+
+  void recordPayment(Work<Charge, String> work) {
+    ShopOrder order = lock(work.payload().orderId());
+    if (work.state() != WorkState.SUCCEEDED) {
+      order.payment =
+          work.state() == WorkState.CANCELED ? "canceled" : work.code().orElse("failed");
+      return;
+    }
+    order.payment = "paid";
+    order.reference = work.result().or(work::reference).orElse(null);
+    if (order.canceled) {
+      refund(order);
+    } else {
+      Customer customer = load(Customer.class, order.customerId, LockModeType.NONE);
+      queue.enqueue(SendReceipt.CONTRACT.request(work.key(), customer.email));
+    }
+  }
+
+  void recordRefund(UUID id, boolean succeeded) {
+    lock(id).payment = succeeded ? "refunded" : "refund_failed";
+  }
+
+  private void refund(ShopOrder order) {
+    if (order.reference == null) { // an operator resolved the charge without its result
+      order.payment = "refund_failed";
+    } else {
+      order.payment = "refunding";
+      queue.enqueue(RefundPayment.CONTRACT.request(order.id.toString(), order.reference));
+    }
+  }
+
+  private ShopOrder lock(UUID id) {
+    return load(ShopOrder.class, id, LockModeType.PESSIMISTIC_WRITE);
+  }
+
+  private <T> T load(Class<T> type, Object id, LockModeType lock) {
+    T entity = entities.find(type, id, lock);
+    if (entity == null) {
+      throw new ResponseStatusException(
+          HttpStatus.NOT_FOUND, type.getSimpleName() + " " + id + " does not exist");
+    }
+    return entity;
   }
 }

@@ -32,9 +32,10 @@ class ShopSizeTest {
         .isBetween(5L, 10L);
   }
 
-  /** Excludes enqueueing, which adds two lines to an existing method. */
+  /** Excludes the SDK calls and the status mapping, which all Stripe jobs share. */
   @Test
-  void executorAndPayload_haveAtMostFortyThreeLines() throws IOException {
-    assertThat(lines("java/shop/ChargeCard.java", "java/shop/Charge.java")).isBetween(20L, 43L);
+  void executorAndWebhook_haveAtMostSixtyLines() throws IOException {
+    assertThat(lines("java/shop/ChargeCard.java", "java/shop/StripeWebhook.java"))
+        .isBetween(20L, 60L);
   }
 }

@@ -1,6 +1,8 @@
 CREATE TABLE customer
 (
     id         integer PRIMARY KEY,
+    stripe_id  text    NOT NULL,
+    email      text    NOT NULL,
     may_charge boolean NOT NULL
 );
 
@@ -9,11 +11,12 @@ CREATE TABLE orders
     id           uuid PRIMARY KEY,
     customer_id  integer NOT NULL REFERENCES customer,
     amount_cents bigint  NOT NULL,
-    payment      text,
+    canceled     boolean NOT NULL,
+    payment      text    NOT NULL,
     reference    text
 );
 
-COMMENT ON COLUMN orders.payment IS 'How the payment ended; null until then.';
-COMMENT ON COLUMN orders.reference IS 'The charge at the payment provider.';
+COMMENT ON COLUMN orders.payment IS 'open, paid, refunding, refunded, refund_failed, or the code of an unsuccessful charge.';
+COMMENT ON COLUMN orders.reference IS 'The ID of the successful PaymentIntent.';
 
-INSERT INTO customer VALUES (1, true), (2, false);
+INSERT INTO customer VALUES (1, 'cus_1', 'ada@example.com', true), (2, 'cus_2', 'ben@example.com', false);

@@ -1,0 +1,19 @@
+package shop;
+
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
+import jakarta.persistence.Table;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** An order and the status of its payment. */
+@Entity
+@Table(name = "orders")
+class ShopOrder {
+  @Id UUID id = UUID.randomUUID();
+  int customerId;
+  long amountCents;
+  boolean canceled;
+  String payment = "open";
+  @Nullable String reference;
+}

@@ -1,0 +1,59 @@
+package shop;
+
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
+import com.stripe.model.PaymentIntent;
+import com.stripe.model.Refund;
+import com.stripe.net.RequestOptions;
+import com.stripe.param.PaymentIntentSearchParams;
+import com.stripe.param.RefundCreateParams;
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.Work;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import org.springframework.stereotype.Component;
+
+/** The Stripe API calls that the shop makes. */
+@Component
+class StripeGateway {
+
+  static final Provider PROVIDER =
+      Provider.named("stripe").limit(Limit.concurrency(20).andRate(20, Duration.ofSeconds(1)));
+
+  private final StripeClient client;
+
+  StripeGateway(StripeClient client) {
+    this.client = client;
+  }
+
+  PaymentIntent charge(UUID key, Charge charge) throws StripeException {
+    return client.v1().paymentIntents().create(charge.toParams(), options(key));
+  }
+
+  /**
+   * Search is eventually consistent, so an empty result does not prove that there is no payment.
+   */
+  Optional<PaymentIntent> findPayment(Work<Charge, String> work) throws StripeException {
+    if (work.reference().isPresent()) {
+      return Optional.of(client.v1().paymentIntents().retrieve(work.reference().get()));
+    }
+    String query = "metadata['order']:'" + work.payload().orderId() + "'";
+    var search = PaymentIntentSearchParams.builder().setQuery(query).build();
+    return client.v1().paymentIntents().search(search).getData().stream().findFirst();
+  }
+
+  Refund refund(UUID key, String payment) throws StripeException {
+    var params = RefundCreateParams.builder().setPaymentIntent(payment).build();
+    return client.v1().refunds().create(params, options(key));
+  }
+
+  Refund retrieveRefund(String id) throws StripeException {
+    return client.v1().refunds().retrieve(id);
+  }
+
+  private static RequestOptions options(UUID key) {
+    return RequestOptions.builder().setIdempotencyKey(key.toString()).build();
+  }
+}

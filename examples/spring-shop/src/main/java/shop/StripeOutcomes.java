@@ -1,0 +1,72 @@
+package shop;
+
+import com.stripe.exception.IdempotencyException;
+import com.stripe.exception.StripeException;
+import com.stripe.model.PaymentIntent;
+import com.stripe.model.StripeError;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkExit;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Maps Stripe's responses to exits and evidence. See docs/stripe.md for the reasons. */
+final class StripeOutcomes {
+
+  private StripeOutcomes() {}
+
+  static WorkExit<String> ofPayment(PaymentIntent payment) {
+    return switch (payment.getStatus()) {
+      case "succeeded" -> WorkExit.succeeded(payment.getId());
+      case "processing" -> WorkExit.pending(payment.getId(), Duration.ofDays(14));
+      case "canceled", "requires_payment_method" -> WorkExit.rejected(payment.getStatus());
+      default -> WorkExit.reconcile(payment.getStatus());
+    };
+  }
+
+  static WorkExit<String> ofError(StripeException e) {
+    int status = Objects.requireNonNullElse(e.getStatusCode(), 0);
+    String code =
+        Objects.requireNonNullElse(e.getCode(), status == 0 ? "no_response" : "http_" + status);
+    if (e instanceof IdempotencyException) {
+      return WorkExit.reconcile("idempotency_error");
+    }
+    return switch (status) {
+      case 400, 404 -> WorkExit.failedWithoutEffect(code);
+      case 401, 403 -> WorkExit.retryBeforeEffect(code);
+      case 402 -> WorkExit.rejected(code);
+      case 429 -> WorkExit.throttled(code, retryAfter(e));
+      default -> isReplay(e) ? WorkExit.reconcile(code) : WorkExit.ambiguous(code);
+    };
+  }
+
+  static Evidence<String> evidence(PaymentIntent payment) {
+    StripeError error = payment.getLastPaymentError();
+    return switch (payment.getStatus()) {
+      case "succeeded" -> Evidence.applied(payment.getId());
+      case "canceled" -> Evidence.rejected("canceled");
+      // Without an error, this is the initial status, as in a payment_intent.created event.
+      case "requires_payment_method" ->
+          error == null
+              ? Evidence.unknown()
+              : Evidence.rejected(Objects.requireNonNullElse(error.getCode(), "payment_failed"));
+      default -> Evidence.unknown();
+    };
+  }
+
+  private static boolean isReplay(StripeException e) {
+    return header(e, "Idempotent-Replayed").equals("true");
+  }
+
+  private static Duration retryAfter(StripeException e) {
+    String seconds = header(e, "Retry-After");
+    return Duration.ofSeconds(seconds.matches("\\d{1,9}") ? Long.parseLong(seconds) : 2);
+  }
+
+  private static String header(StripeException e, String name) {
+    return Optional.ofNullable(e.getStripeError())
+        .map(StripeError::getLastResponse)
+        .flatMap(response -> response.headers().firstValue(name))
+        .orElse("");
+  }
+}

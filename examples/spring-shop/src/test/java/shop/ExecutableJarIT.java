@@ -1,0 +1,70 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.sql.Connection;
+import java.time.Duration;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the packaged application with the default pool size and worker concurrency. */
+@Tag("slow")
+class ExecutableJarIT {
+
+  private static final int ORDERS = 20;
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /** Simulates a large machine, and prevents timeouts from freeing blocked connections. */
+  private static final String[] OPTIONS = {
+    "-XX:ActiveProcessorCount=16",
+    "-Dfence.handoff.lock-timeout=10m",
+    "-Dfence.handoff.statement-timeout=10m"
+  };
+
+  @Test
+  void everyHandoffBlocked_pagesAreStillServed() throws Exception {
+    try (EmbeddedPostgres postgres = EmbeddedPostgres.builder().start();
+        FakeStripe stripe = new FakeStripe(0);
+        ShopProcess shop =
+            ShopProcess.start(
+                ShopProcess.freePort(), ShopProcess.createDatabase(postgres), stripe, OPTIONS);
+        Connection blocker = postgres.getDatabase("shop", "shop").getConnection()) {
+      shop.awaitStart();
+      ShopClient client = shop.client();
+      DSLContext db = DSL.using(postgres.getDatabase("shop", "shop"), SQLDialect.POSTGRES);
+      blocker.setAutoCommit(false);
+      DSL.using(blocker).execute("update customer set may_charge = true where id = 1");
+
+      for (int i = 0; i < ORDERS; i++) {
+        assertThat(client.post("/orders?customer=1&cents=900").statusCode()).isEqualTo(200);
+      }
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () -> {
+                assertThat(client.get("/actuator/prometheus").body())
+                    .containsPattern("hikaricp_connections_max\\S* 10.0")
+                    .containsPattern("fence_worker_utilization\\S* 1.0");
+                assertThat(
+                        db.fetch(
+                            "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like '%from customer%'"))
+                    .hasSize(3);
+              });
+      for (int i = 0; i < ORDERS; i++) {
+        assertThat(client.get("/orders").body()).contains("\"open\"");
+      }
+      assertThat(stripe.calls()).isZero();
+
+      blocker.commit();
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> db.fetch("select id from orders where payment = 'paid'").size() == ORDERS);
+      assertThat(stripe.charges()).isEqualTo(ORDERS);
+    }
+  }
+}

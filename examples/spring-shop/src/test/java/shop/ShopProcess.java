@@ -1,0 +1,86 @@
+package shop;
+
+import static org.awaitility.Awaitility.await;
+
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** A shop instance that runs the executable jar. */
+record ShopProcess(ShopClient client, Process process) implements AutoCloseable {
+
+  /** Creates a database whose owner is not a superuser, and returns its JDBC URL. */
+  static String createDatabase(EmbeddedPostgres postgres) throws SQLException {
+    try (Connection connection = postgres.getPostgresDatabase().getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("create role shop login");
+      // Embedded servers have it off.
+      statement.execute("alter role shop set synchronous_commit = on");
+      statement.execute("create database shop owner shop");
+    }
+    return postgres.getJdbcUrl("shop", "shop");
+  }
+
+  static int freePort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    }
+  }
+
+  static ShopProcess start(int port, String database, FakeStripe stripe, String... jvmOptions)
+      throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(jvmOptions));
+    command.addAll(
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-jar",
+            "target/spring-shop.jar",
+            "--server.address=localhost",
+            "--server.port=" + port,
+            "--spring.datasource.url=" + database,
+            "--management.endpoints.web.exposure.include=*",
+            "--management.endpoint.health.show-details=always"));
+    for (String property : stripe.properties()) {
+      command.add("--" + property);
+    }
+    Process process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(log(port).toFile())
+            .start();
+    return new ShopProcess(new ShopClient(port), process);
+  }
+
+  private static Path log(int port) {
+    return Path.of("target", "shop-" + port + ".log");
+  }
+
+  void awaitStart() {
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .failFast("The shop exited; see " + log(client.port()), () -> !process.isAlive())
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> client.get("/actuator/health").statusCode() == 200);
+    System.out.printf("Shop on port %d has the process ID %d%n", client.port(), process.pid());
+  }
+
+  /** Kills the process if necessary, because a frozen process does not handle SIGTERM. */
+  @Override
+  public void close() {
+    process.destroy();
+    process.onExit().completeOnTimeout(process, 15, TimeUnit.SECONDS).join();
+    process.destroyForcibly();
+  }
+}
