@@ -12,7 +12,7 @@ import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.jdk.MapSerializer;
-import tools.jackson.databind.ser.std.StdConvertingSerializer;
+import tools.jackson.databind.ser.std.StdDelegatingSerializer;
 import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.StdConverter;
@@ -53,6 +53,7 @@ final class Jackson3Order extends ValueSerializerModifier {
         : serializer;
   }
 
+  @SuppressWarnings("deprecation") // Jackson 3.0, used by Spring Boot 4.0, lacks the replacement
   private static ValueSerializer<?> converting(
       Function<Object, ?> conversion, JavaType to, @Nullable ValueSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
@@ -62,6 +63,6 @@ final class Jackson3Order extends ValueSerializerModifier {
             return conversion.apply(value);
           }
         };
-    return new StdConvertingSerializer(converter, to, serializer, null);
+    return new StdDelegatingSerializer(converter, to, serializer, null);
   }
 }
