@@ -30,13 +30,16 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
         : new WatchedExecutor<>(application, runs);
   }
 
-  /** Removes provider limits, which would delay the competing attempts of a scenario. */
+  /**
+   * Removes provider limits, which would delay the competing attempts of a scenario. The provider
+   * is renamed because other contracts may share the original.
+   */
   @Override
   public WorkContract<P, R> contract() {
     WorkContract<P, R> declared = application.contract();
     return declared
         .provider()
-        .map(each -> declared.provider(Provider.named(each.name())))
+        .map(each -> declared.provider(Provider.named("failure-modes")))
         .orElse(declared);
   }
 
