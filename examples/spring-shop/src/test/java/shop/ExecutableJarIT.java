@@ -23,7 +23,7 @@ class ExecutableJarIT {
   private static final String[] OPTIONS = {
     "-XX:ActiveProcessorCount=16",
     "-Dfence.handoff.lock-timeout=10m",
-    "-Dfence.handoff.statement-timeout=10m"
+    "-Dfence.handoff.statement-timeout=11m"
   };
 
   @Test

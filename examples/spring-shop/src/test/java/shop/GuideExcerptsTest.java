@@ -1,0 +1,28 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The guides show the code that this module tests. */
+class GuideExcerptsTest {
+
+  private static final Pattern BLOCK = Pattern.compile("```java (\\S+)\\R(.*?)```", Pattern.DOTALL);
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stripe.md", "recipes.md"})
+  void excerpts_matchTheSource(String page) throws IOException {
+    assertThat(BLOCK.matcher(Files.readString(Path.of("../../docs", page))).results())
+        .isNotEmpty()
+        .allSatisfy(
+            block ->
+                assertThat(Path.of("src/main/java", block.group(1)))
+                    .content()
+                    .containsIgnoringWhitespaces(block.group(2)));
+  }
+}
