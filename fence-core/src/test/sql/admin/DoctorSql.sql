@@ -94,6 +94,8 @@ from pg_catalog.pg_settings s
 where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
 union all
 select 'standby', 'on' where pg_is_in_recovery()
+union all
+select 'citus', e.extversion from pg_catalog.pg_extension e where e.extname = 'citus'
 ;
 
 -- DoctorSql.SETTINGS

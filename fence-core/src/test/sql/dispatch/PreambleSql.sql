@@ -9,6 +9,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
@@ -29,6 +30,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
@@ -50,6 +52,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
   pg_catalog.set_config('synchronous_commit', 'off', true),
   durable.check_server();

@@ -15,6 +15,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
 -- ReconciliationSql.CLAIM[1]: StoreSql.READ
@@ -182,6 +183,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
 -- ReconciliationSql.FIND[1]: ReconciliationSql.DUE_WORK

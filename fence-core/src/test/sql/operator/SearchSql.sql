@@ -15,6 +15,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
 -- SearchSql.QUERIES[ALL]

@@ -29,6 +29,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
 -- CompletionSql.CLAIM[1]: CompletionSql.CLAIMED
@@ -254,6 +255,7 @@ select
   pg_catalog.set_config('enable_mergejoin', 'off', true),
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
 -- CompletionSql.FIND[1]: CompletionSql.DUE
