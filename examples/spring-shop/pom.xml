@@ -153,6 +153,7 @@
     <profile>
       <id>shop</id>
       <properties>
+        <demo>Demo</demo>
         <maven.test.skip>false</maven.test.skip>
         <skipTests>true</skipTests>
       </properties>
@@ -175,7 +176,7 @@
                   <arguments>
                     <argument>-classpath</argument>
                     <classpath />
-                    <argument>shop.Demo</argument>
+                    <argument>shop.${demo}</argument>
                   </arguments>
                 </configuration>
               </execution>

@@ -12,9 +12,6 @@ import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
-import com.microsoft.playwright.options.ColorScheme;
-import com.microsoft.playwright.options.ScreenshotType;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -30,9 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConsoleInBrowserTest {
 
   private static final int MAX_TAB_STOPS = 50;
-  private static final int SCREENSHOT_WIDTH = 1100;
-  private static final int SCREENSHOT_HEIGHT = 925;
-  private static final int SCREENSHOT_QUALITY = 80;
 
   private static Chromium chromium;
   private static ConsoleFixture fixture;
@@ -211,39 +205,6 @@ class ConsoleInBrowserTest {
 
       assertThat(page.getByRole(AriaRole.STATUS)).hasText("1 job released");
       PageChecks.at(page, "released");
-    }
-  }
-
-  /** With {@code -Dfence.docs.write=true}, updates the screenshots in the documentation. */
-  @ParameterizedTest
-  @CsvSource({"LIGHT, console.webp", "DARK, console-dark.webp"})
-  void screenshot_isSaved(ColorScheme scheme, String name) {
-    Path folder =
-        Boolean.getBoolean("fence.docs.write")
-            ? Path.of("../../docs/images")
-            : PageChecks.SCREENSHOTS;
-    Browser.NewContextOptions screen =
-        options()
-            .setBypassCSP(true)
-            .setColorScheme(scheme)
-            .setViewportSize(SCREENSHOT_WIDTH, SCREENSHOT_HEIGHT)
-            .setDeviceScaleFactor(2);
-    try (BrowserContext context = open("anna", screen)) {
-      Page page = context.newPage();
-      page.navigate(fixture.url("/work?q=order-4711"));
-      choice(page, "The effect happened").check();
-      field(page, "Provider result").fill("ch_3PqX");
-      field(page, "Reason").fill("The charge is in the provider's dashboard");
-      field(page, "Reason").blur();
-
-      page.screenshot(
-          new Page.ScreenshotOptions()
-              .setType(ScreenshotType.WEBP)
-              .setQuality(SCREENSHOT_QUALITY)
-              .setStyle("body { font-family: Inter, system-ui }")
-              .setFullPage(true)
-              .setClip(0, 0, SCREENSHOT_WIDTH, SCREENSHOT_HEIGHT)
-              .setPath(folder.resolve(name)));
     }
   }
 

@@ -1,0 +1,163 @@
+package shop;
+
+import dev.handofffence.Handoff;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Random;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+
+/** Runs the jobs of a busy shop against simulated providers that start to fail. */
+final class Incident {
+
+  private static final int OUTAGE_MINUTES = 11;
+  private static final int EXPIRED_KEY_MINUTES = 17;
+  private static final RetryPolicy RETRY =
+      RetryPolicy.during(Duration.ofHours(12))
+          .backoff(Duration.ofMinutes(1), Duration.ofMinutes(4));
+
+  private static final WorkContract<Integer, String> CHARGE =
+      contract("charge-card", ProviderSafety.PROVIDER_KEYED).notifyOnCompletion();
+  private static final WorkContract<Integer, String> RECEIPT =
+      contract("send-receipt", ProviderSafety.IDEMPOTENT);
+  private static final WorkContract<Integer, String> SHIPMENT =
+      contract("book-shipment", ProviderSafety.PROVIDER_KEYED);
+  private static final WorkContract<Integer, String> PAYOUT =
+      contract("pay-seller", ProviderSafety.MANUAL_RESOLUTION);
+
+  private final WorkQueue queue;
+  private final Random random = new Random(1);
+  private int nextOrder = 4500;
+  private volatile int minutesAgo;
+  private volatile boolean recovered;
+
+  private Incident(WorkQueue queue) {
+    this.queue = queue;
+  }
+
+  /** Creates a store and replays the given number of minutes up to now. Needs a superuser. */
+  static Incident replay(DataSource database, int minutes) {
+    WorkStore.of(database).deploy();
+    Incident incident = new Incident(WorkQueue.of(database));
+    IncidentClock clock = new IncidentClock(database);
+    for (int left = minutes - 1; left >= 0; left--) {
+      clock.startMinute();
+      incident.minutesAgo = left;
+      incident.placeOrders();
+      incident.worker().runOnce(1_000, Duration.ofMinutes(5));
+      clock.sampleBacklog();
+    }
+    clock.finish();
+    return incident;
+  }
+
+  void recover() {
+    recovered = true;
+  }
+
+  Worker.Builder worker() {
+    return Worker.builder(queue)
+        .name("shop-1")
+        .concurrency(4)
+        .register(new Charges())
+        .register(new Call(RECEIPT, (key, order) -> WorkExit.succeeded("msg_" + order)))
+        .register(new Call(SHIPMENT, (key, order) -> ship(order)))
+        .register(new Call(PAYOUT, (key, order) -> payOut(order)));
+  }
+
+  private void placeOrders() {
+    for (int left = 6 + random.nextInt(5); left > 0; left--) {
+      int order = nextOrder++;
+      String key = "order-" + order;
+      queue.enqueueAndCommit(CHARGE.request(key, order));
+      if (order % 4 == 0) {
+        queue.enqueueAndCommit(SHIPMENT.request(key, order));
+      }
+      if (order % 10 == 0) {
+        WorkRequest<Integer, String> payout = PAYOUT.request("payout-" + order, order);
+        queue.enqueueAndCommit(
+            order % 20 == 0 ? payout : payout.runAt(Instant.now().plus(Duration.ofDays(1))));
+      }
+      if (order % 2 == 0) {
+        queue.enqueueAndCommit(RECEIPT.request(key, order));
+      }
+    }
+  }
+
+  private WorkExit<String> charge(int order) throws HttpException {
+    if (!recovered && minutesAgo <= OUTAGE_MINUTES) {
+      throw new HttpException(503, "Service Unavailable: POST /v1/payment_intents");
+    }
+    return order % 13 == 0 ? WorkExit.rejected("card_declined") : WorkExit.succeeded("pi_" + order);
+  }
+
+  private WorkExit<String> ship(int order) throws HttpException {
+    if (!recovered && minutesAgo <= EXPIRED_KEY_MINUTES) {
+      throw new HttpException(401, "Unauthorized: the API key has expired");
+    }
+    return WorkExit.succeeded("label_" + order);
+  }
+
+  private static WorkExit<String> payOut(int order) throws SocketTimeoutException {
+    if (order % 180 == 0) {
+      throw new SocketTimeoutException("Read timed out");
+    }
+    return WorkExit.pending("po_" + order, Duration.ofDays(2));
+  }
+
+  private static WorkContract<Integer, String> contract(String name, ProviderSafety safety) {
+    return WorkContract.of(name, Integer.class, String.class, safety).retryPolicy(RETRY);
+  }
+
+  private static class Call implements WorkExecutor<Integer, String> {
+
+    private final WorkContract<Integer, String> contract;
+    private final Handoff.SendWith<Integer, WorkExit<String>> provider;
+
+    Call(
+        WorkContract<Integer, String> contract,
+        Handoff.SendWith<Integer, WorkExit<String>> provider) {
+      this.contract = contract;
+      this.provider = provider;
+    }
+
+    @Override
+    public WorkContract<Integer, String> contract() {
+      return contract;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<Integer, String> work) {
+      return work.handOff(tx -> true)
+          .ifThrown(HttpException.class, HttpException::exit)
+          .thenSubmit(key -> provider.send(key, work.payload()));
+    }
+  }
+
+  private final class Charges extends Call implements WorkCompletionHandler<Integer, String> {
+
+    Charges() {
+      super(CHARGE, (key, order) -> charge(order));
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<Integer, String> work) {
+      if (!recovered && work.payload() % 75 == 0) {
+        throw new IllegalStateException("Order " + work.payload() + " has no billing address");
+      }
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.operator.ErrorGroup;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatus;
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.IOException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class IncidentTest {
+
+  @Test
+  void replay_leavesAnOutageWithAGrowingBacklog() throws IOException {
+    try (EmbeddedPostgres postgres = EmbeddedPostgres.start()) {
+      Incident.replay(postgres.getPostgresDatabase(), 2);
+
+      WorkStatistics day =
+          WorkOperator.of(postgres.getPostgresDatabase()).statistics(WorkStatistics.Period.DAY);
+      assertThat(day.errors()).extracting(ErrorGroup::code).contains("http_503", "http_401");
+      assertThat(day.trend()).contains(WorkStatistics.Trend.GROWING);
+      assertThat(day.count(WorkStatus.NEEDS_ATTENTION)).isEqualTo(1);
+    }
+  }
+}
