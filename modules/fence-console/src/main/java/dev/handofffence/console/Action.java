@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The actions on jobs, in display order. */
 enum Action {
-  RETRY("Retry now", "Retry all now"),
+  RETRY("Retry now", "Retry jobs"),
   APPLIED("The effect happened", "The effects happened"),
   NOT_APPLIED("The effect did not happen", "The effects did not happen"),
   REJECTED("The provider rejected it", "The provider rejected them"),
-  CANCEL("Cancel job", "Cancel all");
+  CANCEL("Cancel job", "Cancel jobs");
 
   private final String label;
   private final String bulkLabel;

@@ -86,7 +86,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
         error.exceptionClass(),
         showsMessages
             ? Html.of(
-                "<p>{}</p><details><summary>Stack trace</summary><pre>{}</pre></details>",
+                "<p>{}</p><details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>",
                 error.message(),
                 error.stackTrace())
             : Html.of("<p>The message requires the permission to read payloads.</p>"));

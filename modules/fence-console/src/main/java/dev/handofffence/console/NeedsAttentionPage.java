@@ -16,6 +16,7 @@ final class NeedsAttentionPage {
 
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);
   private static final int MAX_CONFLICTS = 25;
+  private static final String FAILED = "Failed";
 
   private final List<Html> parts = new ArrayList<>();
 
@@ -52,7 +53,7 @@ final class NeedsAttentionPage {
       parts.add(Layout.notice("good", "Nothing is stuck."));
     }
     jobs(
-        "Failed",
+        FAILED,
         Html.of(
             "After an outage, retry the {}. A bulk retry skips the provider's rejections.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
@@ -191,7 +192,10 @@ final class NeedsAttentionPage {
     if (count > 0) {
       parts.add(
           Layout.section(
-              Html.of("{} {}", title, Labels.pill("count", Labels.count(count))),
+              Html.of(
+                  "{} {}",
+                  title,
+                  Labels.pill(title.equals(FAILED) ? "plain" : "urgent", Labels.count(count))),
               Html.of("<p>{}</p>{}", advice, table)));
     }
   }

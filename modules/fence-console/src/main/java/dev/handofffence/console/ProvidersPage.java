@@ -7,13 +7,20 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows and changes pauses, limits and circuit breakers. */
@@ -35,26 +42,24 @@ final class ProvidersPage {
   }
 
   private ConsoleResponse show(int status, Html notice) {
-    List<ProviderView> providers = context.operator().providers();
+    List<PauseView> pauses = context.operator().pauses();
+    List<ProviderView> providers = providers(pauses);
     List<Html> parts = new ArrayList<>(List.of(notice));
-    context
-        .operator()
-        .pauses()
-        .forEach(
-            pause ->
-                parts.add(
-                    resumable(
-                        pause.target(),
-                        Html.of(
-                            "Paused by {} at {}: {}",
-                            pause.actor(),
-                            Labels.timestamp(pause.pausedAt()),
-                            pause.reason()))));
+    pauses.forEach(
+        pause ->
+            parts.add(
+                resumable(
+                    pause.target(),
+                    Html.of(
+                        "Paused by {} at {}: {}",
+                        pause.actor(),
+                        Labels.timestamp(pause.pausedAt()),
+                        pause.reason()))));
     providers.stream()
         .filter(ProvidersPage::isHeld)
         .forEach(provider -> parts.add(resumable(provider.target(), state(provider))));
     if (providers.isEmpty()) {
-      parts.add(Layout.notice("plain", "No contract has been registered yet."));
+      parts.add(Layout.notice("plain", "No job has been enqueued yet."));
     } else {
       parts.add(
           Layout.table(
@@ -67,6 +72,38 @@ final class ProvidersPage {
       }
     }
     return context.page(status, PATH, "Providers", Html.of("{}", parts));
+  }
+
+  /** Includes each contract without a declared provider, which is its own provider. */
+  private List<ProviderView> providers(List<PauseView> pauses) {
+    WorkOperator operator = context.operator();
+    List<ProviderView> providers = new ArrayList<>(operator.providers());
+    List<String> contracts =
+        new ArrayList<>(operator.statistics(WorkStatistics.Period.HOUR).contracts());
+    providers.forEach(provider -> contracts.removeAll(provider.contracts()));
+    Map<String, Long> running =
+        operator.counts().stream()
+            .filter(count -> count.status() == WorkStatus.RUNNING)
+            .collect(Collectors.toMap(WorkCount::contract, WorkCount::count, Long::sum));
+    for (String contract : contracts) {
+      FlowTarget target = FlowTarget.ofProvider(contract);
+      Optional<FlowWait> paused =
+          pauses.stream()
+              .map(PauseView::target)
+              .filter(Set.of(target, FlowTarget.ofContract(contract))::contains)
+              .findAny()
+              .map(pause -> new FlowWait(FlowWait.Reason.PAUSED, Optional.empty()));
+      providers.add(
+          new ProviderView(
+              target,
+              List.of(contract),
+              Limit.none(),
+              false,
+              running.getOrDefault(contract, 0L).intValue(),
+              paused));
+    }
+    providers.sort(Comparator.comparing(ProviderView::name));
+    return providers;
   }
 
   /** Whether the circuit is open or the provider has requested a delay. */

@@ -176,12 +176,12 @@ class ConsoleInBrowserTest {
       link(page, "failures of the last hour").click();
       PageChecks.at(page, "many");
 
-      choice(page, "Retry all now").check();
+      choice(page, "Retry jobs").check();
       field(page, "Reason").fill("The provider accepts cards again");
       button(page, "Preview all matches").click();
       PageChecks.at(page, "many-preview");
 
-      button(page, "Retry all now").click();
+      button(page, "Retry jobs").click();
       assertThat(page.getByRole(AriaRole.STATUS)).containsText("changed");
       PageChecks.at(page, "many-done");
     }

@@ -112,12 +112,12 @@ class OnCallInBrowserTest {
   void lastHour_isRetriedWithoutItsRejections() {
     tab("Needs attention");
     link(page, "failures of the last hour").click();
-    choice(page, "Retry all now").check();
+    choice(page, "Retry jobs").check();
     submit("Preview all matches");
     assertThat(text("section"))
         .contains("1 job would change", "provider_503")
         .doesNotContain("account_closed");
-    button(page, "Retry all now").click();
+    button(page, "Retry jobs").click();
     assertThat(text(".notice")).isEqualTo("1 job changed");
   }
 
@@ -146,12 +146,23 @@ class OnCallInBrowserTest {
     field(page, "Select payout-later").check();
     PageChecks.at(page, "selection");
     assertThat(text("tr:has(:checked)")).contains("scheduled", "until");
-    choice(page, "Cancel all").check();
+    choice(page, "Cancel jobs").check();
     submit("Preview selected jobs");
-    button(page, "Cancel all").click();
+    button(page, "Cancel jobs").click();
     assertThat(text(".notice")).isEqualTo("1 job changed");
     find("payout-later");
     assertThat(text(".situation")).contains("canceled");
+  }
+
+  @Test
+  @Order(5)
+  void isTheBacklogShrinking() {
+    fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-waiting", "a note"));
+    fixture.sql("DELETE FROM durable.backlog_sample; SELECT durable.sample_backlog()");
+    fixture.runDue(ConsoleFixture.CHARGE, WorkExit.succeeded("ch_1"));
+    home();
+
+    assertThat(text("#backlog-trend")).contains("Shrinking");
   }
 
   @Test
