@@ -33,9 +33,9 @@ public enum SuspendReason {
   /** {@return an English phrase for display; the wording may change in any release} */
   public String description() {
     return switch (this) {
-      case AMBIGUOUS_OUTCOME -> "Unknown outcome that cannot be retried automatically";
-      case RECONCILIATION_REQUIRED -> "Unknown outcome, waiting for a reconciler or an operator";
-      case MANUAL_RESOLUTION -> "Unknown outcome that must be resolved manually";
+      case AMBIGUOUS_OUTCOME -> "Ambiguous outcome that cannot be retried automatically";
+      case RECONCILIATION_REQUIRED -> "Ambiguous outcome, waiting for a reconciler or an operator";
+      case MANUAL_RESOLUTION -> "Ambiguous outcome that must be resolved manually";
       case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
       case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";

@@ -146,7 +146,8 @@ class RowLevelSecurityTest {
                                   WHERE a.attrelid = c.oid AND a.attname = 'scope_key')
                 """))
         .isEqualTo(
-            "contract durable_schema_history epoch failover provider provider_contract sentinel server store worker");
+            "attempt_rollup backlog_sample contract durable_schema_history epoch failover"
+                + " provider provider_contract sentinel server store worker");
   }
 
   @Test

@@ -143,7 +143,7 @@ final class Labels {
       case "handed_off" -> "Handoff committed";
       case "succeeded", "applied" -> "The effect happened";
       case "no_effect" -> "Attempt finished without an effect";
-      case "unresolved" -> "Attempt finished with an unknown outcome";
+      case "unresolved" -> "Attempt finished with an ambiguous outcome";
       case "suspended" -> "Suspended";
       case "failed" -> "Failed";
       case "canceled" -> "Canceled";
