@@ -7,9 +7,10 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import javax.tools.ToolProvider;
 
-/** A source change that removes one protection from fence-core. */
+/** A change that removes one protection from fence-core or its schema. */
 enum Mutation {
   NO_IDEMPOTENCY_WINDOW(
       "dispatch/TimeLimitsSql",
@@ -23,14 +24,21 @@ enum Mutation {
   BULK_RETRY_SKIPS_NOTHING("operator/CommandSpec", "if (filter.namesJobs())", "if (true)"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
   NO_FAILOVER_DETECTION(
-      "store/ServerSql", "name(\"durable\", \"check_server\")", "name(\"pg_backend_pid\")");
+      "",
+      "",
+      "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL::text") {
+    @Override
+    Runnable simulation(Path directory, long seed) {
+      return () -> new Simulation(seed, Duration.ZERO).run(List.of(replacement));
+    }
+  };
 
   private static final Path SOURCES =
       Path.of("../../fence-core/src/main/java/dev/handofffence/internal");
 
   private final String file;
   private final String original;
-  private final String replacement;
+  final String replacement;
 
   Mutation(String name, String original, String replacement) {
     this.file = name + ".java";

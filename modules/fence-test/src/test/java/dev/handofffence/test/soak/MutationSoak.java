@@ -2,6 +2,7 @@ package dev.handofffence.test.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Shows that one round of {@link LedgerSoak} fails when a protection is removed. */
+/**
+ * Shows that one round of {@link LedgerSoak} fails when a protection is removed. {@code
+ * -Dsoak.mutation} selects mutations by a regular expression.
+ */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class MutationSoak {
 
@@ -26,6 +30,7 @@ class MutationSoak {
   @ParameterizedTest
   @EnumSource
   void mutation_failsTheRound(Mutation mutation, @TempDir Path classes) throws Exception {
+    assumeTrue(mutation.name().matches(System.getProperty("soak.mutation", ".*")));
     Throwable failure = catchThrowable(mutation.simulation(classes, SEED)::run);
     assertThat(failure).as("%s", mutation).hasMessageStartingWith(Oracle.VIOLATION);
     Simulation.report(

@@ -4,11 +4,14 @@ import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /** Runs at least one round on a new database. Public so that a {@link Mutation} can load it. */
 public record Simulation(long seed, Duration time) implements Runnable {
@@ -24,9 +27,14 @@ public record Simulation(long seed, Duration time) implements Runnable {
 
   @Override
   public void run() {
+    run(List.of());
+  }
+
+  void run(List<String> schemaChanges) {
     Map<String, Long> totals = new TreeMap<>();
     try (Database database = new Database()) {
       WorkStore.of(database.pool).deploy();
+      schemaChanges.forEach(DSL.using(database.pool, SQLDialect.POSTGRES)::execute);
       long start = System.nanoTime();
       long roundSeed = seed;
       do {
