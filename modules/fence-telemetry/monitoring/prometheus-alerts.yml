@@ -122,6 +122,14 @@ groups:
         annotations:
           summary: "Reconcilers of {{ $labels.contract }} are failing"
           description: "Find the cause with fence calls list and fence work errors. After fixing it, run fence calls retry."
+      - alert: FenceScheduleNotFiring
+        expr: max by (contract, status) (fence_schedules{status=~"overdue|failing"}) > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "A schedule of {{ $labels.contract }} is {{ $labels.status }}"
+          description: "Run fence schedule list. If the schedule was removed from the code, run fence schedule delete."
       - alert: FenceHighQueueWait
         expr: |
           histogram_quantile(0.99, sum by (contract, le) (rate(fence_attempt_wait_seconds_bucket[5m]))) > 60

@@ -10,6 +10,7 @@ module dev.handofffence {
   requires org.slf4j;
   requires static com.fasterxml.jackson.databind; // one of the two Jacksons, only for JSON
   requires static tools.jackson.databind;
+  requires static com.cronutils; // only for cron schedules
   requires static flyway.core; // only to deploy the schema
   requires static jakarta.xml.bind; // jOOQ's classes carry its annotations; javadoc must find them
   requires static transitive org.jspecify; // @Nullable stands in public signatures

@@ -240,6 +240,20 @@ public enum Problem {
       "No worker has declared this name, and no job has been enqueued with it.",
       "Check the spelling with `fence flow status` or `fence stats`."),
 
+  /** DUR150: The schedule does not exist. */
+  SCHEDULE_NOT_FOUND(
+      "DUR150",
+      "The schedule does not exist.",
+      "The scope has no schedule with this name.",
+      "Check the name and scope with `fence schedule list`."),
+
+  /** DUR151: A schedule cannot enqueue its job. */
+  SCHEDULE_FAILED(
+      "DUR151",
+      "A schedule cannot enqueue its job.",
+      "The worker cannot decode the payload, does not know the time zone, or lacks cron-utils.",
+      "Fix the cause in the worker's log, or store the schedule again. It is retried every minute."),
+
   /** DUR155: The database is not PostgreSQL. */
   UNSUPPORTED_DATABASE(
       "DUR155",

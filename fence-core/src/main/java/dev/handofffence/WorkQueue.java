@@ -162,6 +162,29 @@ public interface WorkQueue {
   RescheduleResult reschedule(WorkContract<?, ?> contract, String key, Instant runAt);
 
   /**
+   * Creates or replaces a schedule in this scope, by name. Joins the current transaction, or
+   * commits its own if there is none. A pause and a run that is already due are kept.
+   *
+   * <p>Any worker with an executor for the contract fires it <b>until it is deleted</b>. Use this
+   * for application data, such as subscriptions. Declare a schedule that is part of your code with
+   * {@code Worker.Builder.schedule}, so that it stops when you remove it.
+   *
+   * @param schedule the schedule
+   * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
+   */
+  void schedule(Schedule schedule);
+
+  /**
+   * Deletes a schedule of this scope. Joins the current transaction, or commits its own if there is
+   * none. No run is enqueued after the commit; existing jobs are not canceled.
+   *
+   * @param name the schedule's name
+   * @return whether the schedule existed
+   * @throws FenceException DUR100 if the name is invalid
+   */
+  boolean unschedule(String name);
+
+  /**
    * Cancels a job in this scope, using the current transaction if there is one. A finished job is
    * left unchanged. If the effect may already have started, the final state depends on the
    * attempt's outcome and the {@link ProviderSafety}.

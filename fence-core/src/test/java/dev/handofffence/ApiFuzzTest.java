@@ -96,6 +96,9 @@ class ApiFuzzTest {
     add(WorkRequest.class, CONTRACT.request("new", "payload"));
     values(WorkContract.class, CONTRACT);
     values(WorkRequest.class, CONTRACT.request("new", "payload"));
+    add(Schedule.CatchUp.class, (Object[]) Schedule.CatchUp.values());
+    add(Schedule.Overlap.class, (Object[]) Schedule.Overlap.values());
+    values(Schedule.class, Schedule.cron("a", "30 2 * * *", "Europe/Berlin", CONTRACT, "payload"));
     values(WorkFilter.class, WorkFilter.all());
     values(AuditInfo.class, AuditInfo.reason("fuzzing"));
     values(FlowTarget.class, FlowTarget.ofContract("a"));

@@ -391,4 +391,54 @@ public interface WorkOperator {
    * @return false if the worker is unknown or has stopped
    */
   boolean resume(UUID workerId);
+
+  /**
+   * Lists the schedules of enabled scopes in the order of their next run, so that overdue ones come
+   * first.
+   *
+   * @param search a scope, a contract name or a prefix of the schedule name; empty for all
+   * @param limit the maximum number of results, from 1 to 1,000
+   * @return the schedules
+   */
+  List<ScheduleView> schedules(String search, int limit);
+
+  /** {@return the number of schedules by contract and status} */
+  List<ScheduleView.Count> scheduleCounts();
+
+  /**
+   * Pauses a schedule. Workers skip its runs until it is resumed; existing jobs are not affected.
+   *
+   * @param scope the schedule's scope
+   * @param name the schedule's name
+   * @param audit the reason and actor to record
+   * @return whether this call changed the schedule
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
+   *     run
+   */
+  boolean pauseSchedule(String scope, String name, AuditInfo audit);
+
+  /**
+   * Resumes a schedule. Runs that were skipped during the pause are not enqueued.
+   *
+   * @param scope the schedule's scope
+   * @param name the schedule's name
+   * @param audit the reason and actor to record
+   * @return whether this call changed the schedule
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
+   *     run
+   */
+  boolean resumeSchedule(String scope, String name, AuditInfo audit);
+
+  /**
+   * Deletes a schedule, but not its jobs. A worker that still declares it creates it again within a
+   * minute.
+   *
+   * @param scope the schedule's scope
+   * @param name the schedule's name
+   * @param audit the reason and actor to record
+   * @return whether this call changed the schedule
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
+   *     run
+   */
+  boolean deleteSchedule(String scope, String name, AuditInfo audit);
 }

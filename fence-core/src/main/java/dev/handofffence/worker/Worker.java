@@ -2,6 +2,7 @@ package dev.handofffence.worker;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.worker.WorkerBuilder;
@@ -70,6 +71,17 @@ public interface Worker extends AutoCloseable {
      *     dev.handofffence.WorkCompletionHandler}
      */
     Builder register(WorkExecutor<?, ?>... executors);
+
+    /**
+     * Declares schedules in the default scope. Only workers that declare a schedule fire it, so it
+     * stops when it is removed from the code. If definitions differ, that of the worker that
+     * started last applies.
+     *
+     * @param schedules schedules whose contracts have an executor by the time this worker starts
+     * @return this builder
+     * @throws dev.handofffence.FenceException DUR100 if a name is declared twice
+     */
+    Builder schedule(Schedule... schedules);
 
     /**
      * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a

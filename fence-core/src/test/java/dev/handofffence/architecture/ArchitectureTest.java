@@ -17,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.Provider;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
@@ -74,6 +75,7 @@ class ArchitectureTest {
           Provider.class,
           FlowTarget.class,
           WorkRequest.class,
+          Schedule.class,
           Worker.class,
           WorkStore.class,
           WorkOperator.class,

@@ -42,6 +42,8 @@ class EveryProblemTest {
       case WORK_PURGED -> fixture.payloadOfAnErasedJob();
       case SCOPE_COLLISION -> fixture.enqueueInACollidingScope();
       case FLOW_TARGET_NOT_FOUND -> fixture.pauseOfAnUnknownProvider();
+      case SCHEDULE_NOT_FOUND -> fixture.pauseOfAnUnknownSchedule();
+      case SCHEDULE_FAILED -> fixture.scheduleInAnUnknownZone();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
       case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();

@@ -14,6 +14,7 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
@@ -217,6 +218,17 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem pauseOfAnUnknownProvider() {
     return thrownBy(() -> operator().pause(FlowTarget.ofProvider("unknown"), TICKET));
+  }
+
+  Problem pauseOfAnUnknownSchedule() {
+    return thrownBy(() -> operator().pauseSchedule(SCOPE, "unknown", TICKET));
+  }
+
+  Problem scheduleInAnUnknownZone() {
+    queue().schedule(Schedule.cron("daily", "0 0 * * *", "UTC", SEND, "a note"));
+    database.execute("UPDATE durable.schedule SET zone = 'Unknown/Zone', due_at = now()");
+    runOnce(sending());
+    return byCode(operator().schedules("", 1).get(0).error().orElseThrow().split(":", 2)[0]);
   }
 
   Problem disablingOfAnUnknownScope() {

@@ -103,8 +103,7 @@ record FlowCommand(DataSource operator, StoreIdentity store, FlowTarget target, 
     return state;
   }
 
-  private static boolean apply(Connection transaction, Script change, Binds binds)
-      throws SQLException {
+  static boolean apply(Connection transaction, Script change, Binds binds) throws SQLException {
     Results results = new RoundTrip().add(change, binds).send(transaction, null);
     boolean changed =
         change.statements().stream()
@@ -116,7 +115,7 @@ record FlowCommand(DataSource operator, StoreIdentity store, FlowTarget target, 
     return changed;
   }
 
-  private static boolean replay(Command command, Row previous) {
+  static boolean replay(Command command, Row previous) {
     if (!command.hasFingerprint(previous.get(OPERATOR_COMMAND.FINGERPRINT))) {
       throw new FenceException(Problem.IDEMPOTENCY_CONFLICT);
     }

@@ -24,6 +24,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkContent;
@@ -402,6 +403,47 @@ public final class StoreOperator implements WorkOperator {
             .optional()
             .flatMap(FlowSql::waiting)
         : Optional.empty();
+  }
+
+  @Override
+  public List<ScheduleView> schedules(String search, int limit) {
+    Binds binds =
+        new Binds()
+            .set(ScheduleAdminSql.NAME, Arguments.length("search", search, 0, 200))
+            .set(ScheduleAdminSql.LIMIT, Arguments.between("limit", limit, 1, MAX_ROWS));
+    store();
+    return query(Script.of(ScheduleAdminSql.LIST), binds)
+        .of(ScheduleAdminSql.LIST)
+        .map(ScheduleAdminSql::view);
+  }
+
+  @Override
+  public List<ScheduleView.Count> scheduleCounts() {
+    store();
+    return query(Script.of(ScheduleAdminSql.COUNTS), new Binds())
+        .of(ScheduleAdminSql.COUNTS)
+        .map(ScheduleAdminSql::count);
+  }
+
+  @Override
+  public boolean pauseSchedule(String scope, String name, AuditInfo audit) {
+    rejectDryRun("pauseSchedule");
+    return new ScheduleCommand(dataSource, store(), scope, name, complete(audit))
+        .run(CommandKind.PAUSE_SCHEDULE, ScheduleAdminSql.PAUSE);
+  }
+
+  @Override
+  public boolean resumeSchedule(String scope, String name, AuditInfo audit) {
+    rejectDryRun("resumeSchedule");
+    return new ScheduleCommand(dataSource, store(), scope, name, complete(audit))
+        .run(CommandKind.RESUME_SCHEDULE, ScheduleAdminSql.RESUME);
+  }
+
+  @Override
+  public boolean deleteSchedule(String scope, String name, AuditInfo audit) {
+    rejectDryRun("deleteSchedule");
+    return new ScheduleCommand(dataSource, store(), scope, name, complete(audit))
+        .run(CommandKind.DELETE_SCHEDULE, ScheduleAdminSql.DELETE);
   }
 
   @Override

@@ -3,10 +3,12 @@ package dev.handofffence.internal.queue;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.FenceException;
 import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +81,30 @@ final class Enqueuer {
         runtime,
         OPERATION,
         connection -> OwnTransaction.run(connection, tx -> sendAll(tx, EnqueueSql.OWN, jobs)));
+  }
+
+  NewWork encode(String scope, WorkRequest<?, ?> request) {
+    return encoder.encode(scope, List.of(request)).get(0);
+  }
+
+  /**
+   * Enqueues a run of a schedule unless its key exists. The provider key omits the payload, which
+   * may have changed by the time that a lost run is enqueued again.
+   */
+  Optional<NewWork> enqueueRun(Connection transaction, String scope, WorkRequest<?, ?> request)
+      throws SQLException {
+    NewWork job =
+        encode(scope, request)
+            .withProviderKey(
+                ProviderKey.of(
+                    store.storeId(), scope, request.contract().name(), request.key(), new byte[0]));
+    OperationResult<Enqueued> result =
+        Objects.requireNonNull(
+            new EnqueueCall(store, EnqueueSql.OWN, List.of(job)).run(transaction).get(job.id()));
+    boolean conflicts =
+        result instanceof OperationResult.Failure<Enqueued> rejection
+            && rejection.problem() == Problem.IDEMPOTENCY_CONFLICT;
+    return conflicts || result.orElseThrow().isDuplicate() ? Optional.empty() : Optional.of(job);
   }
 
   /** Returns the results in request order, or throws the first rejection. */

@@ -15,6 +15,10 @@ record NewWork(
     byte[] payload,
     byte[] fingerprint) {
 
+  NewWork withProviderKey(UUID key) {
+    return new NewWork(scope, request, id, key, scopeKey, contract, payload, fingerprint);
+  }
+
   /** Omits the scope, which may identify a customer. */
   @Override
   public String toString() {

@@ -6,6 +6,7 @@ import dev.handofffence.EnqueueResult;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.RescheduleResult;
+import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
@@ -29,7 +30,7 @@ import org.jooq.Configuration;
 /** An immutable view of a queue, bound to a scope and optionally to a transaction. */
 public final class StoreQueue implements WorkQueue {
 
-  private static final String DEFAULT_SCOPE = "default";
+  static final String DEFAULT_SCOPE = "default";
 
   private final QueueContext context;
   private final String scope;
@@ -201,5 +202,22 @@ public final class StoreQueue implements WorkQueue {
           new ApplicationCommands(connection, context.store(), scope).cancel(found.get().id());
           return find(connection, contract, key);
         });
+  }
+
+  @Override
+  public void schedule(Schedule schedule) {
+    NewWork template = context.enqueuer().encode(scope, schedule.template());
+    transactions.write(
+        "Storing a schedule",
+        scope,
+        connection ->
+            ScheduleSql.save(connection, schedule, template, ScheduleSql.Origin.APPLICATION));
+  }
+
+  @Override
+  public boolean unschedule(String name) {
+    Identifiers.check("name", name);
+    return transactions.write(
+        "Deleting a schedule", scope, connection -> ScheduleSql.delete(connection, scope, name));
   }
 }

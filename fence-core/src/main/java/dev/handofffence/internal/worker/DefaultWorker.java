@@ -48,6 +48,7 @@ final class DefaultWorker implements Worker {
   private final Heartbeat heartbeat;
   private final ReconciliationLoop reconciling;
   private final CompletionLoop completions;
+  private final Loop schedules;
   private final Backoff polling;
   private final CancellationSource stop = new CancellationSource();
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -86,6 +87,13 @@ final class DefaultWorker implements Worker {
             engine.connections().main(),
             () -> mayClaim() && !isDraining(),
             Threads.pool("callback"));
+    this.schedules =
+        new Loop(
+            "schedules",
+            "Firing schedules",
+            new ScheduleTask(
+                config, engine.connections().main(), () -> mayClaim() && !isDraining(), this::wake),
+            () -> {});
     this.polling =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
   }
@@ -97,6 +105,7 @@ final class DefaultWorker implements Worker {
     worker.loop.start();
     worker.reconciling.start();
     worker.completions.start();
+    worker.schedules.start();
     return worker;
   }
 
@@ -253,6 +262,7 @@ final class DefaultWorker implements Worker {
         .or(() -> context.activeReconciliations().issue())
         .or(() -> Optional.ofNullable(reconciling.loop().issue()))
         .or(() -> completions.issue())
+        .or(() -> Optional.ofNullable(schedules.issue()))
         .or(this::failover);
   }
 
@@ -325,6 +335,7 @@ final class DefaultWorker implements Worker {
     loop.stop();
     reconciling.loop().stop();
     completions.loop().stop();
+    schedules.stop();
   }
 
   /**
@@ -350,6 +361,7 @@ final class DefaultWorker implements Worker {
           reconciling.open().count());
     }
     heartbeat.loop().stop();
+    schedules.join(GRACE);
     engine.stop(GRACE);
     loop.join(GRACE);
     heartbeat.loop().join(GRACE);

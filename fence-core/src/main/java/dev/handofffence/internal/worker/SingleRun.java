@@ -5,12 +5,14 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.queue.Scheduler;
 import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.worker.Claimer.Found;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +69,7 @@ final class SingleRun {
       throws SQLException {
     long endsAt = System.nanoTime() + maxTime.toNanos();
     engine.open();
+    fireSchedules(engine, () -> shouldContinue(engine, cancellation, endsAt));
     Found found = Found.WORK;
     for (int left = maxJobs;
         left > 0 && found != Found.NOTHING && shouldContinue(engine, cancellation, endsAt);
@@ -88,6 +91,15 @@ final class SingleRun {
                 return true;
               });
     }
+  }
+
+  private static void fireSchedules(Engine engine, BooleanSupplier proceed) throws SQLException {
+    Scheduler schedules = engine.context().config().scheduler();
+    schedules.declare(engine.runtime());
+    Duration delay;
+    do {
+      delay = schedules.fireDue(engine.dispatcher(), engine.runtime(), proceed);
+    } while (delay.isZero());
   }
 
   private static boolean shouldContinue(

@@ -1,9 +1,12 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.queue.QueueContext;
+import dev.handofffence.internal.queue.Scheduler;
 import dev.handofffence.internal.queue.StoreQueue;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.validation.Arguments;
@@ -28,6 +31,7 @@ public final class WorkerBuilder implements Worker.Builder {
 
   private final QueueContext queueContext;
   private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
+  private final Map<String, Schedule> schedules = new LinkedHashMap<>();
   private DataSource dispatcher;
   private int concurrency;
   private @Nullable Executor threadPool;
@@ -74,6 +78,16 @@ public final class WorkerBuilder implements Worker.Builder {
     if (contracts.putIfAbsent(contractName, contract) != null) {
       throw Arguments.invalid("contract " + contractName + " has two executors; register only one");
     }
+  }
+
+  @Override
+  public Worker.Builder schedule(Schedule... added) {
+    for (Schedule schedule : added) {
+      if (schedules.putIfAbsent(schedule.name(), schedule) != null) {
+        throw Arguments.invalid("schedule " + schedule.name() + " is declared twice; rename one");
+      }
+    }
+    return changed();
   }
 
   @Override
@@ -178,6 +192,12 @@ public final class WorkerBuilder implements Worker.Builder {
             queueContext.store(),
             dispatcher,
             new Registrations(contracts.values()),
+            new Scheduler(
+                queueContext,
+                contracts.values().stream()
+                    .<WorkContract<?, ?>>map(Registration::definition)
+                    .toList(),
+                schedules.values()),
             UUID.randomUUID(),
             name,
             concurrency,

@@ -2,6 +2,7 @@ package dev.handofffence.internal.worker;
 
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.queue.QueueContext;
+import dev.handofffence.internal.queue.Scheduler;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
 import java.util.UUID;
@@ -14,6 +15,7 @@ record WorkerConfig(
     StoreIdentity store,
     DataSource dispatcherDataSource,
     Registrations contracts,
+    Scheduler scheduler,
     UUID workerId,
     String name,
     int concurrency,

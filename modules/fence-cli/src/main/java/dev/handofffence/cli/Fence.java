@@ -33,6 +33,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       FailoverCommands.class,
       WorkCommands.class,
       FlowCommands.class,
+      ScheduleCommands.class,
       CallCommands.class,
       ConflictCommands.class,
       StatsCommand.class,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
@@ -376,5 +377,20 @@ class FenceTest {
 
     assertThat(response.exit()).isEqualTo(Exit.USAGE);
     assertThat(response.err()).contains("Pass their --prefix");
+  }
+
+  @Test
+  void scheduleCommands_listPauseResumeAndDelete() {
+    var contract = WorkContract.of("digest", String.class, Void.class, ProviderSafety.IDEMPOTENT);
+    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+        .schedule(Schedule.every("weekly", Duration.ofDays(7), contract, "hello"));
+    Function<String, Shell.Result> change =
+        verb -> SHELL.fence("schedule", verb, "weekly", "--reason", "test");
+
+    assertThat(change.apply("pause").exit()).isZero();
+    assertThat(SHELL.fence("schedule", "list").out()).contains("every 7 days", "paused");
+    assertThat(change.apply("resume").out()).contains("true");
+    assertThat(change.apply("delete").out()).contains("true");
+    assertThat(change.apply("pause").err()).contains("DUR150");
   }
 }

@@ -125,6 +125,7 @@ public final class FenceConsole {
       case "/calls" -> new FailingCallsPage(context).show();
       case "/providers" -> new ProvidersPage(context).show();
       case "/contracts" -> new ContractsPage(context).show();
+      case "/schedules" -> new SchedulesPage(context).show();
       case "/workers" -> new WorkersPage(context).show();
       case "/store" -> new StorePage(context).show();
       case "/console.css" -> asset("text/css; charset=utf-8", "console.css");
@@ -146,6 +147,7 @@ public final class FenceConsole {
     }
     return switch (path) {
       case "/work" -> new BulkActionPage(context).submit();
+      case "/schedules" -> new SchedulesPage(context).submit();
       case "/workers" -> new WorkersPage(context).submit();
       case "/store" -> new StorePage(context).release();
       case "/failovers" -> new FailoverSection(context).submit();

@@ -15,6 +15,7 @@ final class Layout {
           new Tab("/work", "Jobs"),
           new Tab("/contracts", "Contracts"),
           new Tab("/providers", "Providers"),
+          new Tab("/schedules", "Schedules"),
           new Tab("/workers", "Workers"),
           new Tab("/store", "Store"));
 

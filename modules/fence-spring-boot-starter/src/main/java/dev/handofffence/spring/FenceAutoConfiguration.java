@@ -1,6 +1,7 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.ErrorRedactor;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
@@ -109,6 +110,7 @@ class FenceAutoConfiguration {
       Database fenceDatabase,
       WorkQueue queue,
       ObjectProvider<PlatformTransactionManager> managers,
+      ObjectProvider<Schedule> schedules,
       ObjectProvider<LifecycleProperties> lifecycle,
       Map<String, WorkExecutor<?, ?>> executors) {
     ExecutorValidator.rejectTransactional(executors);
@@ -119,6 +121,7 @@ class FenceAutoConfiguration {
     Worker.Builder worker =
         Worker.builder(queue)
             .register(executors.values().toArray(new WorkExecutor<?, ?>[0]))
+            .schedule(schedules.stream().toArray(Schedule[]::new))
             .drainTimeout(shutdown.drain())
             .stopTimeout(shutdown.stop());
     WorkerSettings settings = properties.worker();

@@ -8,6 +8,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
@@ -40,6 +41,7 @@ final class StoreGauges implements AutoCloseable {
   private static final int MIN_IDLE_RATIO = 20;
 
   private final FlowGauges flow;
+  private final MultiGauge schedules;
   private final MultiGauge failovers;
   private final MultiGauge overdue;
   private final MultiGauge retrying;
@@ -54,6 +56,10 @@ final class StoreGauges implements AutoCloseable {
   StoreGauges(MeterRegistry registry, Function<Optional<String>, String> bounded) {
     this.bounded = bounded;
     this.flow = new FlowGauges(registry);
+    this.schedules =
+        MultiGauge.builder(WorkMetrics.SCHEDULES)
+            .description("Recurring schedules")
+            .register(registry);
     this.failovers =
         MultiGauge.builder(WorkMetrics.FAILOVERS)
             .description("Failovers that may have lost commits and are not acknowledged")
@@ -116,6 +122,7 @@ final class StoreGauges implements AutoCloseable {
       flow.show(operator.providers(), operator.pauses());
       showFailingCalls(operator.failingCallCounts());
       showConflicts(operator.conflicts());
+      showSchedules(operator.scheduleCounts());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
@@ -124,6 +131,7 @@ final class StoreGauges implements AutoCloseable {
       flow.show(List.of(), List.of());
       showFailingCalls(List.of());
       showConflicts(List.of());
+      showSchedules(List.of());
       if (!isUnreachable) {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
@@ -162,6 +170,22 @@ final class StoreGauges implements AutoCloseable {
                                 "kind",
                                 each.kind().name().toLowerCase(Locale.ROOT)),
                         Collectors.counting()))),
+        true);
+  }
+
+  void showSchedules(List<ScheduleView.Count> counts) {
+    schedules.register(
+        counts.stream()
+            .map(
+                each ->
+                    Row.of(
+                        Tags.of(
+                            "contract",
+                            each.contract(),
+                            "status",
+                            each.status().name().toLowerCase(Locale.ROOT)),
+                        each.count()))
+            .toList(),
         true);
   }
 

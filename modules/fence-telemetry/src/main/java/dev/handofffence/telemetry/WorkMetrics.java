@@ -43,6 +43,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: active pauses, by target. */
   public static final String PAUSES = "fence.pauses";
 
+  /** Gauge: schedules, by contract and status. */
+  public static final String SCHEDULES = "fence.schedules";
+
   /** Gauge: jobs waiting for a reconciler or an operator. */
   public static final String SUSPENDED = "fence.work.suspended";
 

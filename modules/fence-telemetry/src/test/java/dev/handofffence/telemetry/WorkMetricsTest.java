@@ -10,6 +10,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.worker.Worker;
@@ -105,6 +106,8 @@ class WorkMetricsTest {
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.showFailovers(List.of());
+      store.showSchedules(
+          List.of(new ScheduleView.Count("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
       store.showFailingCalls(
           List.of(new FailingCall.Count("charge-card", ErrorSource.CALLBACK, 4)));
       store.show(
@@ -184,7 +187,7 @@ class WorkMetricsTest {
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(14);
+      assertThat(named).as(file).hasSize(15);
     }
   }
 

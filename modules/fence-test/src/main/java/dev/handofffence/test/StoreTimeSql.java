@@ -22,6 +22,7 @@ final class StoreTimeSql {
        union all select a.until, 0 from durable.provider_state s, durable.provider_allowance(s.provider, s.scope_key, false) a
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
+       union all select due_at, extract(epoch from next_at)::bigint from durable.schedule
        union all select due_at, attempts from durable.completion_event) as event
       """;
 
@@ -74,6 +75,12 @@ final class StoreTimeSql {
   static void pass(DSLContext tx, Duration time) {
     showAllScopes(tx);
     long micros = TimeUnit.MICROSECONDS.convert(time);
+    tx.execute(
+        """
+        update durable.schedule set due_at = due_at - passed, clock_offset = clock_offset + passed
+        from (select ? * interval '1 microsecond') as time (passed)
+        """,
+        micros);
     tx.execute(
         """
         update durable.dispatch
@@ -135,7 +142,8 @@ final class StoreTimeSql {
 
   static void clear(DSLContext tx) {
     showAllScopes(tx);
-    for (String table : List.of("pause", "provider_state", "provider_contract", "provider")) {
+    for (String table :
+        List.of("schedule", "pause", "provider_state", "provider_contract", "provider")) {
       tx.execute("delete from durable." + table);
     }
     tx.execute("delete from durable.attempt_rollup");

@@ -57,9 +57,9 @@ public interface TestWorker {
   void runDue();
 
   /**
-   * Advances the store's time without waiting. Retries, deadlines, lease expirations and completion
-   * callbacks occur in chronological order. The keys of a {@link FakeProvider} expire. Application
-   * clocks are unaffected.
+   * Advances the store's time without waiting. Schedules, retries, deadlines, lease expirations and
+   * completion callbacks occur in chronological order. The keys of a {@link FakeProvider} expire.
+   * Application clocks are unaffected.
    *
    * @param time the amount of time to simulate
    */

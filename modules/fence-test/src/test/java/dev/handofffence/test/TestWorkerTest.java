@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.RetryPolicy;
+import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -16,6 +17,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.BeforeEach;
@@ -177,5 +179,18 @@ final class TestWorkerTest {
       worker.run(CONTRACT.request("mail-1", "hello"));
       assertThat(state()).isEqualTo(WorkState.SUCCEEDED);
     }
+  }
+
+  @Test
+  void advance_firesEveryRunOfASchedule() {
+    queue.schedule(
+        Schedule.every("digest", Duration.ofDays(1), CONTRACT, "hello")
+            .startingAt(Instant.now().plus(Duration.ofHours(12))));
+
+    worker.advance(Duration.ofDays(3));
+
+    assertThat(worker.enqueued(CONTRACT))
+        .hasSize(3)
+        .allMatch(work -> work.state() == WorkState.SUCCEEDED);
   }
 }

@@ -1,0 +1,104 @@
+-- Recurring schedules. A worker locks a due row, enqueues its jobs and advances it in one transaction.
+SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+
+CREATE TABLE durable.schedule
+(
+    scope_key        bigint      NOT NULL,
+    name             text        COLLATE "C" NOT NULL,
+    contract_name    text        COLLATE "C" NOT NULL,
+    contract_version text        COLLATE "C" NOT NULL,
+    payload_format   text        NOT NULL,
+    payload          bytea       NOT NULL,
+    expression       text        NOT NULL,
+    zone             text        NOT NULL,
+    starts_at        timestamptz NOT NULL,
+    catch_up         text        NOT NULL,
+    overlap          text        NOT NULL,
+    declared         boolean     NOT NULL,
+    changed_at       timestamptz NOT NULL,
+    next_at          timestamptz NOT NULL,
+    next_label       text        NOT NULL,
+    due_at           timestamptz NOT NULL,
+    clock_offset     interval    NOT NULL DEFAULT '0',
+    paused           boolean     NOT NULL DEFAULT false,
+    last_work_id     uuid,
+    last_run_at      timestamptz,
+    skipped_runs     bigint      NOT NULL DEFAULT 0,
+    last_skipped_at  timestamptz,
+    error            text,
+    CONSTRAINT schedule_pk PRIMARY KEY (scope_key, name)
+);
+
+CREATE INDEX schedule_due_idx ON durable.schedule (due_at);
+CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at);
+
+COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
+COMMENT ON COLUMN durable.schedule.expression IS 'A cron expression, or an ISO 8601 duration if zone is empty.';
+COMMENT ON COLUMN durable.schedule.declared IS 'Only workers that declare this name fire the schedule.';
+COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing plans no earlier run.';
+COMMENT ON COLUMN durable.schedule.next_label IS 'The planned time in the job key. It is stored because time zone data can differ between workers.';
+COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
+COMMENT ON COLUMN durable.schedule.clock_offset IS 'Time that the test kit has simulated. Calendar times cannot be shifted like other timestamps.';
+
+ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
+CREATE POLICY scope_isolation ON durable.schedule
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+
+CREATE VIEW durable.schedule_queue AS
+SELECT r.scope_key, r.contract_name, r.contract_version, CASE WHEN r.declared THEN r.name END AS declared_name, r.due_at
+FROM durable.schedule r
+WHERE (SELECT s.disabled_at IS NULL FROM durable.scope s WHERE s.scope_key = r.scope_key);
+
+COMMENT ON VIEW durable.schedule_queue IS 'The schedules of all enabled scopes, without application data. For the dispatcher.';
+
+CREATE VIEW durable.all_schedules AS
+SELECT s.scope_id, r.name, r.contract_name, r.expression, r.zone, r.declared, r.paused, r.next_at,
+       NOT r.paused AND r.next_at < now() + r.clock_offset - interval '1 minute' AS overdue,
+       r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error
+FROM durable.schedule r
+         JOIN durable.scope s USING (scope_key)
+WHERE s.disabled_at IS NULL;
+
+COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
+
+-- A run that was planned before a failover, restore or epoch rotation may have had a job that was lost. This marks the
+-- new job as mark_ambiguous() would have marked the lost one.
+CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz) RETURNS void
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    rotated  timestamptz := (SELECT max(activated_at) FROM durable.epoch WHERE epoch_no > 1 AND activated_at >= planned);
+    first_id integer;
+    detected timestamptz;
+BEGIN
+    SELECT min(failover_id), greatest(max(detected_at), rotated) INTO first_id, detected
+    FROM durable.failover
+    WHERE NOT lossless AND detected_at >= planned;
+    IF detected IS NULL THEN
+        RETURN;
+    END IF;
+    WITH marked AS (
+        UPDATE durable.dispatch d
+            SET ambiguous = true,
+                failover_id = CASE WHEN rotated IS NULL THEN first_id END,
+                repeat_until = planned + c.idempotency_window - c.attempt_timeout,
+                state = CASE WHEN c.provider_safety IN ('reconcile_before_retry', 'manual_resolution') THEN 'suspended' ELSE d.state END,
+                reason = CASE c.provider_safety
+                    WHEN 'reconcile_before_retry' THEN 'reconciliation_required'
+                    WHEN 'manual_resolution' THEN 'manual_resolution' END::durable.suspend_reason,
+                reconcile_at = CASE WHEN c.provider_safety = 'reconcile_before_retry' THEN detected + c.lease_duration END
+            FROM durable.contract c
+            WHERE d.scope_key = scope AND d.work_id = job AND c.contract_key = d.contract_key AND d.lease_generation = 0
+            RETURNING coalesce(d.reason::text, d.state::text) AS code)
+    INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event, code)
+    SELECT scope, job, 0, 'failover', code
+    FROM marked
+    WHERE NOT EXISTS (SELECT FROM durable.work_event e WHERE e.scope_key = scope AND e.work_id = job AND e.event = 'failover');
+END
+$$;
+
+REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
+REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -1,0 +1,207 @@
+package dev.handofffence;
+
+import dev.handofffence.internal.schedule.Recurrence;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Enqueues one job for each planned time of a cron expression or interval (protocol, "Schedules").
+ * Immutable.
+ *
+ * <pre>{@code
+ * Schedule nightly = Schedule.cron("invoices", "30 2 * * *", "Europe/Berlin", INVOICE, payload);
+ * Worker.builder(queue).register(executor).schedule(nightly).start();
+ * }</pre>
+ *
+ * <p>Declare a schedule that is part of your code on the worker. Store one that is application data
+ * with {@link WorkQueue#schedule}. A job's key is the name, {@code @} and the planned time.
+ */
+public final class Schedule {
+  /** The job header that contains the planned time as an ISO 8601 instant. */
+  public static final String PLANNED_TIME_HEADER = "fence.planned-time";
+
+  /** Leaves room for the planned time in a job key. */
+  private static final int MAX_NAME_LENGTH = 160;
+
+  /** What happens to runs that were missed, for example because no worker was running. */
+  public enum CatchUp {
+    /** Enqueues the most recent run and skips the others. */
+    LATEST,
+    /** Enqueues every run. The jobs may execute concurrently. */
+    ALL,
+    /** Like {@link #LATEST}, but also skips that run if it is more than one minute late. */
+    NONE
+  }
+
+  /** What happens to a run while the schedule's previous job is unfinished. */
+  public enum Overlap {
+    /** Enqueues the run. */
+    ALLOW,
+    /** Skips the run. A retrying, pending or suspended job is unfinished. */
+    SKIP
+  }
+
+  private final WorkRequest<?, ?> template;
+  private final Recurrence recurrence;
+  private final CatchUp catchUp;
+  private final Overlap overlap;
+
+  private Schedule(
+      WorkRequest<?, ?> template, Recurrence recurrence, CatchUp catchUp, Overlap overlap) {
+    if (catchUp == CatchUp.ALL && overlap == Overlap.SKIP) {
+      throw Arguments.invalid(
+          "CatchUp.ALL cannot be combined with Overlap.SKIP, which would skip the missed runs."
+              + " To run all of them one at a time, use a Provider with Limit.concurrency(1)");
+    }
+    this.template = template;
+    this.recurrence = recurrence;
+    this.catchUp = Objects.requireNonNull(catchUp, "catchUp");
+    this.overlap = Objects.requireNonNull(overlap, "overlap");
+  }
+
+  /**
+   * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
+   *
+   * <p>A time that daylight saving time skips fires when the gap ends, and a repeated time fires
+   * once. An expression that matches all 24 hours follows elapsed time.
+   *
+   * @param <P> the payload type
+   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param expression minute, hour, day of month, month and day of week, as in Unix cron; the day
+   *     of month can be {@code L} for the last day
+   * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
+   * @param contract the contract of the jobs
+   * @param payload the payload of every job
+   * @return the schedule
+   * @throws FenceException DUR100 if an argument is invalid, the expression never fires or
+   *     restricts both day fields, or cron-utils is missing
+   */
+  public static <P> Schedule cron(
+      String name, String expression, String zone, WorkContract<P, ?> contract, P payload) {
+    return of(name, Recurrence.cron(expression, zone), contract, payload);
+  }
+
+  /**
+   * Creates a fixed-rate schedule. Runs are planned at multiples of the interval from {@link
+   * #startingAt}, so an hourly schedule fires on the hour (UTC) by default.
+   *
+   * @param <P> the payload type
+   * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}
+   * @param interval whole seconds, from 1 second to 366 days
+   * @param contract the contract of the jobs
+   * @param payload the payload of every job
+   * @return the schedule
+   * @throws FenceException DUR100 if an argument is invalid
+   */
+  public static <P> Schedule every(
+      String name, Duration interval, WorkContract<P, ?> contract, P payload) {
+    return of(name, Recurrence.every(interval), contract, payload);
+  }
+
+  private static <P> Schedule of(
+      String name, Recurrence recurrence, WorkContract<P, ?> contract, P payload) {
+    Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
+    return new Schedule(contract.request(name, payload), recurrence, CatchUp.LATEST, Overlap.ALLOW);
+  }
+
+  /**
+   * Returns the time for which a job was planned. Use it instead of the clock to determine the
+   * period that a run covers.
+   *
+   * @param work a job
+   * @return the planned time, or empty if no schedule enqueued the job
+   */
+  public static Optional<Instant> plannedTime(Work<?, ?> work) {
+    return Optional.ofNullable(work.headers().get(PLANNED_TIME_HEADER)).map(Instant::parse);
+  }
+
+  /**
+   * Sets the earliest planned time, which is also the origin of an interval. Times that have passed
+   * when the schedule is stored do not fire. Default: 1970-01-01T00:00Z.
+   *
+   * @param start an instant in the years 1970 to 2999; truncated to seconds
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public Schedule startingAt(Instant start) {
+    return new Schedule(template, recurrence.startingAt(start), catchUp, overlap);
+  }
+
+  /**
+   * Sets the policy for missed runs. Default: {@link CatchUp#LATEST}.
+   *
+   * @param policy the policy
+   * @return a copy with this setting
+   * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}
+   */
+  public Schedule catchUp(CatchUp policy) {
+    return new Schedule(template, recurrence, policy, overlap);
+  }
+
+  /**
+   * Sets the policy for runs whose predecessor is unfinished. Default: {@link Overlap#ALLOW}.
+   *
+   * @param policy the policy
+   * @return a copy with this setting
+   * @throws FenceException DUR100 for {@link Overlap#SKIP} with {@link CatchUp#ALL}
+   */
+  public Schedule overlap(Overlap policy) {
+    return new Schedule(template, recurrence, catchUp, policy);
+  }
+
+  /**
+   * Calculates a planned time without accessing the database.
+   *
+   * @param after an instant in the years 1970 to 2999
+   * @return the first planned time after that instant
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  public Instant nextAfter(Instant after) {
+    return recurrence.next(Recurrence.checkTime("after", after)).at();
+  }
+
+  /** {@return the name} */
+  public String name() {
+    return template.key();
+  }
+
+  /** {@return a request with the contract and payload of every job} */
+  public WorkRequest<?, ?> template() {
+    return template;
+  }
+
+  /** {@return the cron expression, or the interval in ISO 8601 format} */
+  public String expression() {
+    return recurrence.expression();
+  }
+
+  /** {@return the time zone ID, or empty for an interval} */
+  public Optional<String> zone() {
+    return Optional.of(recurrence.zone()).filter(id -> !id.isEmpty());
+  }
+
+  /** {@return the earliest planned time} */
+  public Instant start() {
+    return recurrence.start();
+  }
+
+  /** {@return the policy for missed runs} */
+  public CatchUp catchUp() {
+    return catchUp;
+  }
+
+  /** {@return the policy for runs whose predecessor is unfinished} */
+  public Overlap overlap() {
+    return overlap;
+  }
+
+  /** Returns a description that omits the name and payload, which may contain personal data. */
+  @Override
+  public String toString() {
+    return "Schedule[" + expression() + ", contract=" + template.contract() + "]";
+  }
+}

@@ -1,0 +1,240 @@
+package dev.handofffence.internal.queue;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.internal.queue.ScheduleSql.IS_TARGET;
+import static dev.handofffence.internal.queue.ScheduleSql.NEXT_AT;
+import static dev.handofffence.internal.queue.ScheduleSql.NEXT_LABEL;
+import static dev.handofffence.internal.queue.ScheduleSql.SCOPE_KEY;
+import static dev.handofffence.internal.queue.ScheduleSql.inDatabaseTime;
+import static dev.handofffence.internal.queue.ScheduleSql.seconds;
+import static dev.handofffence.internal.queue.ScheduleSql.send;
+import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static dev.handofffence.internal.sql.Times.since1970;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
+import dev.handofffence.internal.schedule.FiringPlan;
+import dev.handofffence.internal.schedule.PlannedRun;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+
+/** Finds, locks and advances due schedules. */
+final class FiringSql {
+  static final Field<Double> SECONDS_UNTIL_DUE =
+      Times.secondsBetween(clock(), SCHEDULE_QUEUE.DUE_AT).as("seconds_until_due");
+  static final Field<Instant> NOW = ScheduleSql.NOW.as("now");
+  static final Field<Boolean> HAS_UNFINISHED_JOB =
+      field(
+              JooqCompat.exists(
+                  selectOne()
+                      .from(DISPATCH)
+                      .where(DISPATCH.SCOPE_KEY.eq(SCHEDULE.SCOPE_KEY))
+                      .and(DISPATCH.WORK_ID.eq(SCHEDULE.LAST_WORK_ID))))
+          .as("has_unfinished_job");
+
+  private static final int POLL_LIMIT = 100;
+  private static final int RETRY_SECONDS = 60;
+  private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
+  private static final Param<String[]> DECLARED = param("declared", SQLDataType.CLOB.array());
+  private static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  private static final Param<Double> PLANNED_AT = param("planned_at", SQLDataType.DOUBLE);
+  private static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
+  private static final Param<String> ERROR = param("error", SQLDataType.CLOB);
+
+  private static final Statement POLL =
+      Statement.ofRows(
+          select(SCHEDULE_QUEUE.SCOPE_KEY, SECONDS_UNTIL_DUE)
+              .from(SCHEDULE_QUEUE)
+              .where(
+                  SCHEDULE_QUEUE.DUE_AT.le(
+                      Times.plusSeconds(
+                          DSL.currentInstant(), inline(Scheduler.LOOKAHEAD.toSeconds()))))
+              .and(
+                  canFire(
+                      SCHEDULE_QUEUE.CONTRACT_NAME,
+                      SCHEDULE_QUEUE.CONTRACT_VERSION,
+                      SCHEDULE_QUEUE.DECLARED_NAME))
+              .orderBy(SCHEDULE_QUEUE.DUE_AT)
+              .limit(inline(POLL_LIMIT)));
+  private static final Script POLL_BY_INDEX =
+      Script.of(Statement.of(select(StoreSql.plansByKeys())), POLL);
+
+  static final Field<String> SCOPE_ID = enabledScope().as("scope_id");
+  private static final Statement DUE =
+      Statement.ofRows(
+          select(SCHEDULE.fields())
+              .select(SCOPE_ID, NOW)
+              .from(SCHEDULE)
+              .where(SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(SCHEDULE.DUE_AT.le(DSL.currentInstant()))
+              .and(enabledScope().isNotNull())
+              .and(
+                  canFire(
+                      SCHEDULE.CONTRACT_NAME,
+                      SCHEDULE.CONTRACT_VERSION,
+                      when(SCHEDULE.DECLARED.isTrue(), SCHEDULE.NAME)))
+              .orderBy(SCHEDULE.DUE_AT)
+              .limit(inline(1))
+              .forUpdate()
+              .skipLocked());
+  private static final Statement LAST_JOB =
+      Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
+  private static final Script LOCK = Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME)), DUE);
+
+  private static final Script RECORD_RUN =
+      Script.of(
+          Statement.of(
+              select(
+                      StoreSql.call(
+                          "mark_repeated_run",
+                          SCOPE_KEY,
+                          WORK_ID,
+                          inDatabaseTime(since1970(PLANNED_AT))))
+                  .from(SCHEDULE)
+                  .where(IS_TARGET)),
+          Statement.of(
+              update(SCHEDULE)
+                  .set(SCHEDULE.LAST_WORK_ID, WORK_ID)
+                  .set(SCHEDULE.LAST_RUN_AT, since1970(PLANNED_AT))
+                  .where(IS_TARGET)));
+  private static final Script RECORD_SKIPPED =
+      Script.of(
+          Statement.of(
+              update(SCHEDULE)
+                  .set(SCHEDULE.SKIPPED_RUNS, SCHEDULE.SKIPPED_RUNS.plus(SKIPPED))
+                  .set(SCHEDULE.LAST_SKIPPED_AT, since1970(PLANNED_AT))
+                  .where(IS_TARGET)));
+
+  /** A schedule that is still due moves behind the others. */
+  private static final Script ADVANCE =
+      Script.of(
+          Statement.of(
+              update(SCHEDULE)
+                  .set(SCHEDULE.NEXT_AT, since1970(NEXT_AT))
+                  .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
+                  .set(SCHEDULE.DUE_AT, greatest(clock(), inDatabaseTime(since1970(NEXT_AT))))
+                  .set(SCHEDULE.ERROR, inline(null, SCHEDULE.ERROR))
+                  .where(IS_TARGET)));
+
+  private static final Script POSTPONE =
+      Script.of(
+          Statement.of(
+              update(SCHEDULE)
+                  .set(SCHEDULE.DUE_AT, Times.plusSeconds(clock(), inline(RETRY_SECONDS)))
+                  .set(SCHEDULE.ERROR, ERROR)
+                  .where(IS_TARGET)));
+
+  private FiringSql() {}
+
+  private static Field<String> enabledScope() {
+    return field(
+        select(SCOPE.SCOPE_ID)
+            .from(SCOPE)
+            .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(SCOPE.DISABLED_AT.isNull()));
+  }
+
+  private static Condition canFire(
+      Field<String> contract, Field<String> version, Field<String> declaredName) {
+    return contract
+        .concat(inline("/"), version)
+        .eq(any(CONTRACTS))
+        .and(declaredName.isNull().or(declaredName.eq(any(DECLARED))));
+  }
+
+  /** Selects the schedules that a worker may fire. */
+  static Binds filter(Collection<WorkContract<?, ?>> contracts, List<Schedule> declared) {
+    return new Binds()
+        .set(
+            CONTRACTS,
+            contracts.stream()
+                .flatMap(
+                    each -> each.versions().stream().map(version -> each.name() + "/" + version))
+                .toArray(String[]::new))
+        .set(DECLARED, declared.stream().map(Schedule::name).toArray(String[]::new));
+  }
+
+  static Rows poll(Connection dispatcher, Binds filter) throws SQLException {
+    return send(dispatcher, POLL_BY_INDEX, filter).of(POLL);
+  }
+
+  static Optional<Row> lockDue(Connection transaction, long scopeKey, Binds filter)
+      throws SQLException {
+    return send(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey)).of(DUE).optional();
+  }
+
+  /**
+   * Reads a locked schedule's last job with a snapshot that includes the previous lock holder's
+   * commit.
+   */
+  static boolean hasUnfinishedJob(Connection transaction, Row schedule) throws SQLException {
+    return send(transaction, Script.of(LAST_JOB), target(schedule))
+        .of(LAST_JOB)
+        .single()
+        .get(HAS_UNFINISHED_JOB);
+  }
+
+  static void recordRun(Connection transaction, Row schedule, PlannedRun run, UUID job)
+      throws SQLException {
+    send(
+        transaction,
+        RECORD_RUN,
+        target(schedule).set(WORK_ID, job).set(PLANNED_AT, seconds(run.at())));
+  }
+
+  static void advance(Connection transaction, Row schedule, FiringPlan plan) throws SQLException {
+    Binds binds =
+        target(schedule)
+            .set(NEXT_AT, seconds(plan.next().at()))
+            .set(NEXT_LABEL, plan.next().label());
+    RoundTrip roundTrip = new RoundTrip().add(ADVANCE, binds);
+    int skipped = plan.skipped().size();
+    if (skipped > 0) {
+      roundTrip.add(
+          RECORD_SKIPPED,
+          binds
+              .set(SKIPPED, skipped)
+              .set(PLANNED_AT, seconds(plan.skipped().get(skipped - 1).at())));
+    }
+    roundTrip.send(transaction, null);
+  }
+
+  static void postpone(Connection transaction, Row schedule, String error) throws SQLException {
+    send(transaction, POSTPONE, target(schedule).set(ERROR, error));
+  }
+
+  private static Binds target(Row schedule) {
+    return ScheduleSql.target(schedule.get(SCOPE_ID), schedule.get(SCHEDULE.NAME));
+  }
+}

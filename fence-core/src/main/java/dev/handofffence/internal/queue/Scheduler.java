@@ -1,0 +1,144 @@
+package dev.handofffence.internal.queue;
+
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.validation.Arguments;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** Declares and fires schedules for one worker. There is no leader. Thread-safe. */
+public final class Scheduler {
+  /** How far a poll looks ahead, and how often lost declarations are restored. */
+  static final Duration LOOKAHEAD = Duration.ofMinutes(1);
+
+  private static final Duration LOCKED_DELAY = Duration.ofMillis(250);
+
+  private final QueueContext context;
+  private final Map<String, WorkContract<?, ?>> contracts = new HashMap<>();
+  private final List<Schedule> declared;
+  private final List<NewWork> templates;
+  private ScheduleSql.Origin origin = ScheduleSql.Origin.STARTING_WORKER;
+  private long declareAt = System.nanoTime();
+
+  /** Validates the declarations without accessing the database. */
+  public Scheduler(
+      QueueContext context, List<WorkContract<?, ?>> registered, Collection<Schedule> declared) {
+    this.context = context;
+    this.declared = List.copyOf(declared);
+    registered.forEach(contract -> contracts.put(contract.name(), contract));
+    this.templates = declared.stream().map(this::encode).toList();
+  }
+
+  private NewWork encode(Schedule schedule) {
+    WorkContract<?, ?> wanted = schedule.template().contract();
+    WorkContract<?, ?> registered = contracts.get(wanted.name());
+    if (registered == null || !registered.versions().contains(wanted.version())) {
+      throw Arguments.invalid(
+          "schedule %s needs an executor for %s; register one with this worker"
+              .formatted(schedule.name(), wanted));
+    }
+    return context.enqueuer().encode(StoreQueue.DEFAULT_SCOPE, schedule.template());
+  }
+
+  /**
+   * Stores the declarations on the first call. Later calls restore those that a failover has lost.
+   */
+  public synchronized void declare(StoreConnection runtime) throws SQLException {
+    if (declareAt - System.nanoTime() <= 0) {
+      for (int i = 0; i < declared.size(); i++) {
+        declare(runtime, declared.get(i), templates.get(i));
+      }
+      origin = ScheduleSql.Origin.RUNNING_WORKER;
+      declareAt = System.nanoTime() + LOOKAHEAD.toNanos();
+    }
+  }
+
+  private void declare(StoreConnection runtime, Schedule schedule, NewWork template)
+      throws SQLException {
+    try {
+      write(runtime, template.scopeKey(), tx -> ScheduleSql.save(tx, schedule, template, origin));
+    } catch (UnusableStoreException e) {
+      if (e.problem() != Problem.SCOPE_DISABLED) { // other scopes must keep firing
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Fires a batch of due schedules and returns the time until the next call, which is zero after
+   * any progress.
+   */
+  public Duration fireDue(
+      StoreConnection dispatcher, StoreConnection runtime, BooleanSupplier proceed)
+      throws SQLException {
+    if (!proceed.getAsBoolean()) {
+      return LOCKED_DELAY;
+    }
+    Binds filter = FiringSql.filter(contracts.values(), declared);
+    List<Duration> delays = new ArrayList<>(List.of(LOOKAHEAD));
+    for (Row row : dispatcher.inOneRoundTrip(connection -> FiringSql.poll(connection, filter))) {
+      double seconds = row.get(FiringSql.SECONDS_UNTIL_DUE);
+      if (seconds > 0) {
+        delays.add(Duration.ofMillis((long) Math.ceil(seconds * 1_000)));
+      } else if (proceed.getAsBoolean()) {
+        delays.add(
+            fireOne(runtime, row.get(SCHEDULE_QUEUE.SCOPE_KEY), filter)
+                ? Duration.ZERO
+                : LOCKED_DELAY);
+      }
+    }
+    return Collections.min(delays);
+  }
+
+  private boolean fireOne(StoreConnection runtime, long scopeKey, Binds filter)
+      throws SQLException {
+    List<NewWork> jobs = new ArrayList<>();
+    boolean found =
+        write(
+            runtime,
+            scopeKey,
+            transaction -> {
+              Optional<Row> due = FiringSql.lockDue(transaction, scopeKey, filter);
+              if (due.isPresent()) {
+                WorkContract<?, ?> contract =
+                    Objects.requireNonNull(contracts.get(due.get().get(SCHEDULE.CONTRACT_NAME)));
+                jobs.addAll(new Firing(context, transaction, due.get(), contract).run());
+              }
+              return due.isPresent();
+            });
+    for (NewWork job : jobs) {
+      context.listener().notifyEnqueued(job.scope(), job.request(), job.id(), WorkState.READY);
+    }
+    return found;
+  }
+
+  private <T> T write(StoreConnection runtime, long scopeKey, SqlFunction<T> change)
+      throws SQLException {
+    try {
+      return runtime.inOneRoundTrip(
+          new ScopeWrite<>(context.store(), scopeKey, change)::inNewTransaction);
+    } catch (FenceException e) {
+      throw new UnusableStoreException(e.problem(), "schedules cannot be written");
+    }
+  }
+}

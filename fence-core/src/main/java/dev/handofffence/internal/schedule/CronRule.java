@@ -1,0 +1,32 @@
+package dev.handofffence.internal.schedule;
+
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+
+/** Applies daylight saving time to an expression that is evaluated in local time only. */
+record CronRule(CronExpression expression, ZoneRules rules) {
+  PlannedRun next(Instant after) {
+    ZoneOffset offset = rules.getOffset(after);
+    ZoneOffsetTransition change = rules.nextTransition(after);
+    LocalDateTime local = LocalDateTime.ofInstant(after, offset);
+    while (true) {
+      local = expression.next(local);
+      if (change == null || local.isBefore(change.getDateTimeBefore())) {
+        if (expression.matchesEveryHour()) {
+          return PlannedRun.of(local.toInstant(offset));
+        } else if (rules.getOffset(local).equals(offset)) { // not the repetition of a local time
+          return new PlannedRun(local.toInstant(offset), local.toString());
+        }
+      } else if (!expression.matchesEveryHour() && local.isBefore(change.getDateTimeAfter())) {
+        return new PlannedRun(change.getInstant(), local.toString()); // the end of the gap
+      } else {
+        offset = change.getOffsetAfter();
+        local = change.getDateTimeAfter().minusSeconds(1);
+        change = rules.nextTransition(change.getInstant());
+      }
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package dev.handofffence.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkContract;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compares planned times with an oracle that reads a wall clock once a minute. */
+class CronTest {
+  private static final WorkContract<String, String> REPORT =
+      WorkContract.of("report", String.class, String.class, ProviderSafety.IDEMPOTENT);
+  private static final Map<String, Predicate<LocalDateTime>> TIMES =
+      Map.of(
+          "30 2 * * *", t -> t.getMinute() == 30 && t.getHour() == 2,
+          "0 0 * * *", t -> t.getMinute() == 0 && t.getHour() == 0,
+          "59 23 * * *", t -> t.getMinute() == 59 && t.getHour() == 23,
+          "*/20 1-3 * * *", t -> t.getMinute() % 20 == 0 && t.getHour() >= 1 && t.getHour() <= 3,
+          "0 */2 * * *", t -> t.getMinute() == 0 && t.getHour() % 2 == 0,
+          "45 1 * * SUN", t -> t.getMinute() == 45 && t.getHour() == 1 && weekday(t) == 7,
+          "*/15 * * * *", t -> t.getMinute() % 15 == 0,
+          "10 0-23 * * *", t -> t.getMinute() == 10);
+  private static final Set<String> ELAPSED_TIME = Set.of("*/15 * * * *", "10 0-23 * * *");
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Europe/Berlin",
+        "America/New_York",
+        "Australia/Lord_Howe",
+        "America/Havana",
+        "America/Santiago",
+        "Antarctica/Troll",
+        "Pacific/Apia"
+      })
+  void transitions_matchTheOracle(String zone) {
+    assertThat(checkTransitions(zone, 2011, 2012)).isPositive();
+  }
+
+  @Test
+  @Tag("scale")
+  void allZonesForTenYears_matchTheOracle() {
+    assertThat(
+            ZoneId.getAvailableZoneIds().stream()
+                .mapToInt(zone -> checkTransitions(zone, 2027, 2036))
+                .sum())
+        .isPositive();
+  }
+
+  private static int checkTransitions(String zone, int firstYear, int lastYear) {
+    ZoneRules rules = ZoneId.of(zone).getRules();
+    int checked = 0;
+    ZoneOffsetTransition change =
+        rules.nextTransition(Instant.parse(firstYear + "-01-01T00:00:00Z"));
+    for (; change != null && change.getDateTimeBefore().getYear() <= lastYear; checked++) {
+      Instant from = change.getInstant().minus(Duration.ofHours(26));
+      TIMES.forEach(
+          (expression, matches) ->
+              check(expression, matches, zone, from, Duration.ofHours(52), Duration.ofMinutes(1)));
+      change = rules.nextTransition(change.getInstant());
+    }
+    return checked;
+  }
+
+  @Test
+  void dayFields_matchTheOracle() {
+    Map.<String, Predicate<LocalDateTime>>of(
+            "L * *", t -> t.plusDays(1).getDayOfMonth() == 1,
+            "31 * *", t -> t.getDayOfMonth() == 31,
+            "29 feb *", t -> t.getDayOfMonth() == 29 && t.getMonthValue() == 2,
+            "*/10 */3 *", t -> t.getDayOfMonth() % 10 == 1 && t.getMonthValue() % 3 == 1,
+            "* * MON-FRI", t -> weekday(t) <= 5,
+            "* * 5-7", t -> weekday(t) >= 5,
+            "* * SAT-SUN", t -> weekday(t) >= 6,
+            "* * SUN-THU", t -> weekday(t) % 7 <= 4,
+            "* * 0-7", t -> true,
+            "* * */2", t -> weekday(t) % 7 % 2 == 0)
+        .forEach(
+            (days, matches) ->
+                check(
+                    "0 0 " + days,
+                    matches,
+                    "UTC",
+                    Instant.parse("2027-01-01T00:00:00Z"),
+                    Duration.ofDays(800),
+                    Duration.ofDays(1)));
+  }
+
+  private static void check(
+      String expression,
+      Predicate<LocalDateTime> matches,
+      String zone,
+      Instant from,
+      Duration length,
+      Duration step) {
+    Schedule schedule = Schedule.cron("report", expression, zone, REPORT, "");
+    ZoneId id = ZoneId.of(zone);
+    LocalDateTime highest = LocalDateTime.ofInstant(from, id);
+    Instant previous = from;
+    for (Instant now = from.plus(step); now.isBefore(from.plus(length)); now = now.plus(step)) {
+      LocalDateTime wall = LocalDateTime.ofInstant(now, id);
+      boolean reached = false;
+      while (highest.isBefore(wall)) {
+        highest = highest.plus(step);
+        reached |= matches.test(highest);
+      }
+      if (ELAPSED_TIME.contains(expression) ? matches.test(wall) : reached) {
+        assertThat(List.of(schedule.nextAfter(previous), schedule.nextAfter(now.minusMillis(1))))
+            .as("%s in %s", expression, zone)
+            .containsOnly(now);
+        previous = now;
+      }
+    }
+    assertThat(schedule.nextAfter(previous))
+        .as("%s in %s", expression, zone)
+        .isAfterOrEqualTo(from.plus(length));
+  }
+
+  private static int weekday(LocalDateTime time) {
+    return time.getDayOfWeek().getValue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0 30 2 * * *, UTC, no seconds field",
+    "@daily, UTC, five fields",
+    "0 24 * * *, UTC, hour 0-23",
+    "*/0 * * * *, UTC, minute 0-59",
+    "0 22-2 * * *, UTC, ascending",
+    "0 0 * * FRI-MON, UTC, ascending",
+    "0 0 * * 8, UTC, day of week 0-7",
+    "0 0 ? * MON, UTC, instead",
+    "0 0 1 * MON, UTC, both day fields",
+    "0 0 30 2 *, UTC, never fires",
+    "0 0 * * *, Berlin, such as Europe/Berlin"
+  })
+  void invalidDeclaration_isRejectedWithTheFix(String expression, String zone, String fix) {
+    assertThatThrownBy(() -> Schedule.cron("report", expression, zone, REPORT, ""))
+        .hasMessageContainingAll("DUR100", fix);
+  }
+}

@@ -1,0 +1,295 @@
+package dev.handofffence.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.Schedule.CatchUp;
+import dev.handofffence.Schedule.Overlap;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.operator.ScheduleView.Status;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.testing.history.ScheduleHistory;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Schedules with restricted roles, judged by the calls that the provider receives. */
+class ScheduleTest {
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final AuditInfo AUDIT = AuditInfo.reason("maintenance");
+
+  @AutoClose private final Store store = new Store();
+  private final WorkQueue queue = store.queue();
+  private final WorkOperator operator = store.operator();
+  private final Instant first =
+      Instant.now().plus(Duration.ofHours(12)).truncatedTo(ChronoUnit.SECONDS);
+  private final List<Call> calls = new CopyOnWriteArrayList<>();
+  private WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
+
+  private record Call(long day, String payload, UUID providerKey) {}
+
+  @AfterEach
+  void checkHistory() throws SQLException {
+    assertThat(new ScheduleHistory(store.database.superuser()).violations()).isEmpty();
+  }
+
+  @Test
+  void missedRuns_followTheCatchUpPolicy() {
+    for (CatchUp policy : CatchUp.values()) {
+      queue.scope(policy.name()).schedule(daily(policy.name()).catchUp(policy));
+    }
+    run();
+    assertThat(calls).isEmpty();
+    passDays(3);
+    run();
+    run();
+    assertThat(calls)
+        .extracting(call -> call.payload + call.day)
+        .containsExactlyInAnyOrder("ALL0", "ALL1", "ALL2", "LATEST2");
+    assertThat(operator.schedules("NONE", 10))
+        .extracting(ScheduleView::skippedRuns)
+        .containsExactly(3L);
+    assertThat(operator.scheduleCounts())
+        .containsExactly(new ScheduleView.Count(contract.name(), Status.ACTIVE, 3, 5));
+  }
+
+  @Test
+  void longOutage_enqueuesOnlyTheLatestRun() {
+    queue.schedule(daily("a"));
+    passDays(25_000);
+    run();
+    assertThat(calls).extracting(Call::day).containsExactly(24_999L);
+  }
+
+  @Test
+  void unfinishedJob_skipsOverlappingRuns() {
+    queue.schedule(daily("a").overlap(Overlap.SKIP));
+    operator.pause(FlowTarget.ofScope("default"), AUDIT);
+    runNextDay();
+    runNextDay();
+    operator.resume(FlowTarget.ofScope("default"), AUDIT);
+    run();
+    runNextDay();
+    assertThat(calls).extracting(Call::day).containsExactly(0L, 2L);
+    assertThat(view().lastSkippedAt()).contains(first.plus(DAY));
+  }
+
+  @Test
+  void removedDeclaration_stopsFiringAndIsReported() {
+    run(daily("a"));
+    passDays(1);
+    run(daily("b"));
+    runNextDay();
+    assertThat(calls).extracting(Call::payload).containsExactly("b");
+    assertThat(view().status()).isEqualTo(Status.OVERDUE);
+    assertThat(operator.deleteSchedule("default", "report", AUDIT.commandId("1"))).isTrue();
+    assertThat(operator.deleteSchedule("default", "report", AUDIT.commandId("1"))).isFalse();
+    assertThatThrownBy(() -> operator.deleteSchedule("default", "report", AUDIT))
+        .hasMessageContaining("DUR150");
+  }
+
+  @Test
+  void pause_survivesAnUpdateAndSkipsRuns() {
+    queue.schedule(daily("a"));
+    assertThat(operator.pauseSchedule("default", "report", AUDIT)).isTrue();
+    queue.schedule(daily("a").catchUp(CatchUp.ALL));
+    runNextDay();
+    assertThat(view().status()).isEqualTo(Status.PAUSED);
+    assertThat(operator.resumeSchedule("default", "report", AUDIT)).isTrue();
+    runNextDay();
+    assertThat(calls).extracting(Call::day).containsExactly(1L);
+  }
+
+  @Test
+  void changedTiming_keepsTheDueRunAndDoesNotBackfill() {
+    queue.schedule(daily("a"));
+    passDays(5);
+    int hour = first.atZone(ZoneOffset.UTC).getHour();
+    queue.schedule(
+        Schedule.cron("report", "0 " + hour + " * * *", "UTC", contract, "a").catchUp(CatchUp.ALL));
+    run();
+    assertThat(calls).extracting(Call::day).containsExactly(0L);
+    Instant next = first.plus(DAY.multipliedBy(5)).truncatedTo(ChronoUnit.HOURS);
+    runNextDay();
+    assertThat(
+            queue
+                .find(contract, "report@" + LocalDateTime.ofInstant(next, ZoneOffset.UTC))
+                .flatMap(Schedule::plannedTime))
+        .contains(next);
+  }
+
+  @Test
+  void changes_joinTheCallersTransaction() throws SQLException {
+    try (Connection tx = store.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      queue.in(tx).schedule(daily("a"));
+      tx.rollback();
+      assertThat(queue.unschedule("report")).isFalse();
+      queue.schedule(daily("a"));
+      passDays(1);
+      assertThat(queue.in(tx).unschedule("report")).isTrue();
+      run();
+      tx.commit();
+    }
+    run();
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void failingSchedule_keepsItsRunAndBlocksNoOther() {
+    queue.schedule(daily("broken"));
+    store.database.execute("UPDATE durable.schedule SET payload_format = 'unknown'");
+    queue.scope("other").schedule(daily("other"));
+    runNextDay();
+    assertThat(view().status()).isEqualTo(Status.FAILING);
+    assertThat(view().error().orElseThrow()).contains("DUR109");
+    queue.schedule(daily("fixed"));
+    run();
+    assertThat(calls).extracting(Call::payload).containsExactly("other", "fixed");
+    assertThat(view().status()).isEqualTo(Status.ACTIVE);
+  }
+
+  @Test
+  void disabledScope_stopsOnlyItsSchedules() {
+    queue.schedule(daily("a"));
+    queue.scope("other").schedule(daily("other"));
+    operator.disableScope("default", AUDIT);
+    passDays(1);
+    run(daily("a"));
+    assertThat(calls).extracting(Call::payload).containsExactly("other");
+    assertThatThrownBy(() -> queue.schedule(daily("a")))
+        .hasMessageContaining(Problem.SCOPE_DISABLED.code());
+  }
+
+  @Test
+  void backgroundWorker_firesItsDeclaration() {
+    try (Worker worker =
+        worker().schedule(Schedule.every("tick", Duration.ofSeconds(1), contract, "a")).start()) {
+      await().atMost(TIMEOUT).until(() -> !calls.isEmpty() && worker.health().problem().isEmpty());
+    }
+  }
+
+  @Test
+  void invalidDeclarations_areRejected() {
+    assertThatThrownBy(() -> run(daily("a"), daily("b"))).hasMessageContaining("declared twice");
+    assertThatThrownBy(
+            () -> run(Schedule.every("a", DAY, Store.definition(ProviderSafety.IDEMPOTENT), "a")))
+        .hasMessageContaining("needs an executor");
+    assertThatThrownBy(() -> daily("a").catchUp(CatchUp.ALL).overlap(Overlap.SKIP))
+        .hasMessageContaining("Limit.concurrency(1)");
+    assertThatThrownBy(() -> Schedule.every("a", Duration.ofMillis(1_500), contract, "a"))
+        .hasMessageContaining("whole seconds");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PROVIDER_KEYED, false",
+    "PROVIDER_KEYED, true",
+    "RECONCILE_BEFORE_RETRY, false",
+    "RECONCILE_BEFORE_RETRY, true",
+    "MANUAL_RESOLUTION, false",
+    "MANUAL_RESOLUTION, true"
+  })
+  void lostRuns_areRepeatedOnlyWhileTheProviderKnowsTheirKey(
+      ProviderSafety safety, boolean rotate) {
+    boolean keyed = safety == ProviderSafety.PROVIDER_KEYED;
+    contract = keyed ? contract.idempotencyWindow(DAY) : Store.definition(safety);
+    queue.schedule(daily("old").catchUp(CatchUp.ALL));
+    passDays(2);
+    store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
+    queue.schedule(daily("new").catchUp(CatchUp.ALL));
+    run();
+    store.database.unchecked(
+        "TRUNCATE durable.schedule, durable.work, durable.permit, durable.handoff;"
+            + " INSERT INTO durable.schedule TABLE public.backup");
+    if (rotate) {
+      store.rotateEpoch();
+    } else {
+      store.database.execute("UPDATE durable.server SET timeline = 0");
+    }
+    run();
+    assertThat(calls.stream().skip(2).map(Call::day).toList())
+        .isEqualTo(keyed ? List.of(1L) : List.of());
+    assertThat(calls.stream().map(Call::providerKey).distinct()).hasSize(2);
+    assertThat(operator.list(WorkFilter.byState(WorkState.SUSPENDED), 10)).hasSize(keyed ? 1 : 2);
+  }
+
+  @Test
+  void failoverWithoutDataLoss_releasesTheMissedRun() {
+    contract = Store.definition(ProviderSafety.MANUAL_RESOLUTION);
+    queue.schedule(daily("a"));
+    store.database.execute("UPDATE durable.server SET timeline = 0");
+    runNextDay();
+    assertThat(calls).isEmpty();
+    operator.confirmNoDataLoss(1, AUDIT);
+    run();
+    assertThat(calls).hasSize(1);
+  }
+
+  private Schedule daily(String payload) {
+    return Schedule.every("report", DAY, contract, payload).startingAt(first);
+  }
+
+  private ScheduleView view() {
+    return operator.schedules("default", 1).get(0);
+  }
+
+  private void passDays(int days) {
+    store.database.execute(
+        "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"
+            .formatted(24 * days));
+  }
+
+  private void runNextDay() {
+    passDays(1);
+    run();
+  }
+
+  private void run(Schedule... declared) {
+    assertThat(worker().schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  private Worker.Builder worker() {
+    return store
+        .builder()
+        .register(
+            new Application.Executor<>(
+                contract,
+                work ->
+                    work.handOff(tx -> true)
+                        .thenSend(
+                            key -> {
+                              long day =
+                                  Duration.between(first, Schedule.plannedTime(work).orElseThrow())
+                                      .toDays();
+                              calls.add(new Call(day, work.payload(), work.providerKey()));
+                              return "sent";
+                            })));
+  }
+}

@@ -1,0 +1,110 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.ScheduleView;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands for recurring schedules. */
+@Command(
+    name = "schedule",
+    description = "Lists, pauses, resumes and deletes recurring schedules.",
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      ScheduleCommands.ListSchedules.class,
+      ScheduleCommands.Pause.class,
+      ScheduleCommands.Resume.class,
+      ScheduleCommands.Delete.class
+    })
+final class ScheduleCommands {
+  private ScheduleCommands() {}
+
+  @Command(name = "list", description = "Lists schedules in the order of their next run.")
+  static final class ListSchedules extends StoreCommand {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "SEARCH",
+        description = "A scope, a contract or a name prefix.")
+    private String search = "";
+
+    @Option(names = "--limit", paramLabel = "N", description = "The maximum rows (default: 100).")
+    private int limit = 100;
+
+    @Override
+    public Integer call() {
+      Rows rows =
+          Rows.of(
+              "scope",
+              "name",
+              "contract",
+              "timing",
+              "declared",
+              "status",
+              "next",
+              "last",
+              "skipped",
+              "error");
+      for (ScheduleView each : operator().schedules(search, limit)) {
+        rows.add(
+            each.scope(),
+            each.name(),
+            each.contract(),
+            each.timing(),
+            each.declared(),
+            each.status().name().toLowerCase(Locale.ROOT),
+            each.nextRunAt(),
+            each.lastRunAt(),
+            each.skippedRuns(),
+            each.error());
+      }
+      rows.print(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @SuppressWarnings("NullAway.Init") // picocli sets the fields
+  abstract static class Change extends StoreCommand {
+    @Parameters(paramLabel = "NAME", description = "The schedule's name.")
+    String name;
+
+    @Option(names = "--scope", paramLabel = "NAME", description = "Its scope (default: default).")
+    String scope = "default";
+
+    @Mixin private AuditOptions audit;
+
+    abstract boolean apply(AuditInfo info);
+
+    @Override
+    public final Integer call() {
+      Rows.of("schedule", "changed").add(name, apply(audit.toAuditInfo())).printOne(out(), asJson);
+      return Exit.OK;
+    }
+  }
+
+  @Command(name = "pause", description = "Skips runs until the schedule is resumed.")
+  static final class Pause extends Change {
+    @Override
+    boolean apply(AuditInfo info) {
+      return operator().pauseSchedule(scope, name, info);
+    }
+  }
+
+  @Command(name = "resume", description = "Continues with the next run.")
+  static final class Resume extends Change {
+    @Override
+    boolean apply(AuditInfo info) {
+      return operator().resumeSchedule(scope, name, info);
+    }
+  }
+
+  @Command(name = "delete", description = "Deletes a schedule, but not its jobs.")
+  static final class Delete extends Change {
+    @Override
+    boolean apply(AuditInfo info) {
+      return operator().deleteSchedule(scope, name, info);
+    }
+  }
+}
