@@ -20,7 +20,7 @@ import org.jooq.DSLContext;
 import org.springframework.stereotype.Component;
 
 /**
- * Refunds a canceled order. The job's key is the order ID, and its payload the PaymentIntent ID.
+ * Refunds a canceled order. The job's key is the order ID, and its payload is the PaymentIntent ID.
  */
 @Component
 record RefundPayment(StripeGateway stripe, Orders orders)

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** Ten connections suffice for eight executors, audit no thread holds two. */
+/** Ten connections suffice for eight executors, because no thread holds two. */
 @Timeout(300)
 class SmallPoolTest {
 

@@ -18,7 +18,7 @@ final class WorkerProcess implements AutoCloseable {
     this.child = child;
   }
 
-  /** Starts a worker that performs the given runs and blocks at the breakpoint. */
+  /** Starts a worker that performs the given number of runs and blocks at the breakpoint. */
   static WorkerProcess start(CrashFixture fixture, Breakpoint breakpoint, int runs, int maxJobs) {
     return new WorkerProcess(
         fixture.store.database,

@@ -4,9 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one claim.
+ * The jobs claimed in one batch.
  *
- * @param allotments one per requested partition, in order; empty if flow control applies to none
+ * @param allotments one per requested partition, in order; empty if no flow control applies
  */
 public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
 

@@ -8,11 +8,11 @@ public enum Decision {
   APPLIED,
   /** The ambiguous effect did not happen and can no longer happen. */
   NOT_APPLIED,
-  /** The provider finally rejected every operation that may have had an effect. */
+  /** The provider definitively rejected every operation that may have had an effect. */
   FAILED,
   /** The provider accepted an operation and will report its outcome later. */
   ACCEPTED,
-  /** The job gets another attempt immediately. */
+  /** The job gets a new retry budget and at least one more attempt. */
   RETRIED,
   /** The job gets a new start time. */
   RESCHEDULED,

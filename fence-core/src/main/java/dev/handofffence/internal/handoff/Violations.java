@@ -13,7 +13,7 @@ final class Violations {
     return violation("swallowed an SQL error", cause);
   }
 
-  /** Returns the first difference from the earlier session or from the values the fence set. */
+  /** Returns a violation for the first session setting that the callback changed, if any. */
   static Optional<HandoffViolationException> of(
       HandoffSession before, HandoffSession after, String scopes, String mark) {
     if (!after.scopes().equals(scopes)) {
