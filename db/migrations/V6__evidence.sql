@@ -54,14 +54,14 @@ CREATE TRIGGER conflict_event_trg
 -- A volatile function takes a new snapshot, so it sees an outcome that committed after the calling statement began and
 -- before that statement locked the job.
 CREATE FUNCTION durable.early_outcome(scope bigint, job uuid, operation text)
-    RETURNS TABLE (entry integer, kind text, code text, result bytea)
+    RETURNS TABLE (entry integer, kind text, source text, code text, result bytea)
     LANGUAGE plpgsql VOLATILE ROWS 1
     SET search_path = pg_catalog, pg_temp
 AS
 $$
 BEGIN
     RETURN QUERY
-        SELECT o.entry, o.kind, o.code, o.result
+        SELECT o.entry, o.kind, o.source, o.code, o.result
         FROM durable.outcome o
         WHERE o.scope_key = scope
           AND o.work_id = job

@@ -117,7 +117,8 @@ END
 $$;
 
 -- Marks the jobs that could have run as ambiguous, and suspends the ready ones that are not safe to repeat. Leases stay
--- valid. Revisions skip ahead, so that a command based on a lost revision is refused.
+-- valid. Revisions and lease generations skip ahead, so that a lost one is not reused. The ambiguity of a job of an older
+-- epoch is not attributed to the failover, because a restore may also have caused it.
 -- A lost retry command can have ended a retry delay at any time after the last attempt. not_before preserves that delay.
 CREATE FUNCTION durable.mark_ambiguous(id integer, detected timestamptz, leased_only boolean) RETURNS bigint
     LANGUAGE sql
@@ -127,7 +128,10 @@ $$
 WITH marked AS (
     UPDATE durable.dispatch d
         SET ambiguous = true,
-            failover_id = CASE WHEN d.ambiguous THEN d.failover_id ELSE id END,
+            failover_id = CASE
+                WHEN d.ambiguous THEN d.failover_id
+                WHEN d.epoch_no = (SELECT epoch_no FROM durable.store) THEN id END,
+            lease_generation = d.lease_generation + CASE WHEN d.state = 'leased' OR d.deadline_at <= detected THEN 0 ELSE 1000 END,
             revision = d.revision + 1000,
             repeat_until = least(d.repeat_until, c.idempotency_window - c.attempt_timeout + coalesce(d.leased_at, least(d.due_at,
                 (SELECT max(p.settled_at) FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id)))),
@@ -289,6 +293,7 @@ BEGIN
                       FROM durable.work_event e
                       WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark
         WHERE d.failover_id = id AND d.ambiguous
+          AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = d.scope_key AND o.work_id = d.work_id AND o.kind <> 'rejected')
           AND (d.state <> 'suspended' OR d.cancel_requested_at IS NULL)
           AND NOT EXISTS (SELECT FROM durable.permit p
                           WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id

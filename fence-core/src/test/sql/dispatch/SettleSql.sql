@@ -247,20 +247,48 @@ with
       locked.now,
       locked.disabled,
       early_entry,
-      (
-        (
-          early_kind = 'applied'
-          and locked.exit in ('rejected')
-        )
-        or (
-          not (early_kind = 'applied')
-          and locked.exit in ('succeeded')
-        )
-      ) as contradicts
+      case
+        when (
+          (
+            early_kind = 'applied'
+            and locked.exit in ('rejected')
+          )
+          or (
+            not (early_kind = 'applied')
+            and locked.exit in ('succeeded')
+          )
+        ) then 'rejected_effect'
+        when (
+          locked.exit in ('succeeded')
+          and early_source = 'worker'
+          and (
+            select (
+              durable.contract.provider_safety <> cast('idempotent' as durable.provider_safety)
+              and (
+                durable.contract.provider_safety <> cast('provider_keyed' as durable.provider_safety)
+                or early_result <> locked.result
+              )
+            )
+            from durable.contract
+            where durable.contract.contract_key = locked.contract_key
+          )
+        ) then 'duplicate_effect'
+      end as conflict_kind
     from locked
       left outer join lateral (
-        select early_entry, early_kind, early_code, early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (early_entry, early_kind, early_code, early_result)
+        select
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        )
         where (
           locked.has_outcome
           or locked.exit in ('pending')
@@ -825,9 +853,9 @@ with
   ),
   conflicts as (
     insert into durable.conflict (scope_key, work_id, entry, kind)
-    select merged.scope_key, merged.work_id, merged.early_entry, 'rejected_effect'
+    select merged.scope_key, merged.work_id, merged.early_entry, merged.conflict_kind
     from merged
-    where merged.contradicts
+    where merged.conflict_kind is not null
     on conflict
     do nothing
     returning 1 as inserted
@@ -1092,20 +1120,48 @@ with
       locked.now,
       locked.disabled,
       early_entry,
-      (
-        (
-          early_kind = 'applied'
-          and locked.exit in ('rejected')
-        )
-        or (
-          not (early_kind = 'applied')
-          and locked.exit in ('succeeded')
-        )
-      ) as contradicts
+      case
+        when (
+          (
+            early_kind = 'applied'
+            and locked.exit in ('rejected')
+          )
+          or (
+            not (early_kind = 'applied')
+            and locked.exit in ('succeeded')
+          )
+        ) then 'rejected_effect'
+        when (
+          locked.exit in ('succeeded')
+          and early_source = 'worker'
+          and (
+            select (
+              durable.contract.provider_safety <> cast('idempotent' as durable.provider_safety)
+              and (
+                durable.contract.provider_safety <> cast('provider_keyed' as durable.provider_safety)
+                or early_result <> locked.result
+              )
+            )
+            from durable.contract
+            where durable.contract.contract_key = locked.contract_key
+          )
+        ) then 'duplicate_effect'
+      end as conflict_kind
     from locked
       left outer join lateral (
-        select early_entry, early_kind, early_code, early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (early_entry, early_kind, early_code, early_result)
+        select
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        )
         where (
           locked.has_outcome
           or locked.exit in ('pending')
@@ -1670,9 +1726,9 @@ with
   ),
   conflicts as (
     insert into durable.conflict (scope_key, work_id, entry, kind)
-    select merged.scope_key, merged.work_id, merged.early_entry, 'rejected_effect'
+    select merged.scope_key, merged.work_id, merged.early_entry, merged.conflict_kind
     from merged
-    where merged.contradicts
+    where merged.conflict_kind is not null
     on conflict
     do nothing
     returning 1 as inserted
@@ -1937,20 +1993,48 @@ with
       locked.now,
       locked.disabled,
       early_entry,
-      (
-        (
-          early_kind = 'applied'
-          and locked.exit in ('rejected')
-        )
-        or (
-          not (early_kind = 'applied')
-          and locked.exit in ('succeeded')
-        )
-      ) as contradicts
+      case
+        when (
+          (
+            early_kind = 'applied'
+            and locked.exit in ('rejected')
+          )
+          or (
+            not (early_kind = 'applied')
+            and locked.exit in ('succeeded')
+          )
+        ) then 'rejected_effect'
+        when (
+          locked.exit in ('succeeded')
+          and early_source = 'worker'
+          and (
+            select (
+              durable.contract.provider_safety <> cast('idempotent' as durable.provider_safety)
+              and (
+                durable.contract.provider_safety <> cast('provider_keyed' as durable.provider_safety)
+                or early_result <> locked.result
+              )
+            )
+            from durable.contract
+            where durable.contract.contract_key = locked.contract_key
+          )
+        ) then 'duplicate_effect'
+      end as conflict_kind
     from locked
       left outer join lateral (
-        select early_entry, early_kind, early_code, early_result
-        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (early_entry, early_kind, early_code, early_result)
+        select
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        from durable.early_outcome(locked.scope_key, locked.work_id, locked.reference) as found (
+          early_entry,
+          early_kind,
+          early_source,
+          early_code,
+          early_result
+        )
         where (
           locked.has_outcome
           or locked.exit in ('pending')
@@ -2515,9 +2599,9 @@ with
   ),
   conflicts as (
     insert into durable.conflict (scope_key, work_id, entry, kind)
-    select merged.scope_key, merged.work_id, merged.early_entry, 'rejected_effect'
+    select merged.scope_key, merged.work_id, merged.early_entry, merged.conflict_kind
     from merged
-    where merged.contradicts
+    where merged.conflict_kind is not null
     on conflict
     do nothing
     returning 1 as inserted

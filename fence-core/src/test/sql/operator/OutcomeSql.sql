@@ -23,7 +23,9 @@ values (
     :result
     as bytea[]
   ))[1]
-);
+)
+on conflict
+do nothing;
 
 -- OutcomeSql.INSERT[1]
 insert into durable.work_event (

@@ -81,16 +81,29 @@ returning
   durable.work.idempotency_key,
   durable.work.provider_key,
   durable.work.headers,
-  (
-    select durable.permit.reference
-    from durable.permit
-    where (
-      durable.permit.scope_key = durable.work.scope_key
-      and durable.permit.work_id = durable.work.work_id
-      and durable.permit.reference is not null
+  coalesce(
+    (
+      select durable.permit.reference
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
+        and durable.permit.reference is not null
+      )
+      order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    ),
+    (
+      select durable.outcome.reference
+      from durable.outcome
+      where (
+        durable.outcome.scope_key = durable.work.scope_key
+        and durable.outcome.work_id = durable.work.work_id
+        and durable.outcome.kind = 'pending'
+      )
+      order by durable.outcome.entry desc
+      fetch next 1 rows only
     )
-    order by durable.permit.lease_generation desc
-    fetch next 1 rows only
   ) as reference,
   durable.dispatch.attempt,
   durable.dispatch.reconcile_count,

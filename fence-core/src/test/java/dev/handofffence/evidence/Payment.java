@@ -22,6 +22,7 @@ import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -65,12 +66,15 @@ final class Payment {
 
   /** Runs a new worker once. */
   void run(Body<String, String> body) {
-    store
+    worker(body).runOnce(1, TIMEOUT);
+  }
+
+  Worker.Builder worker(Body<String, String> body) {
+    return store
         .builder(runtime)
         .dispatcher(dispatcher)
         .name("billing-1")
-        .register(new Charge(body))
-        .runOnce(1, TIMEOUT);
+        .register(new Charge(body));
   }
 
   /** Runs whatever is due. A send would succeed. */

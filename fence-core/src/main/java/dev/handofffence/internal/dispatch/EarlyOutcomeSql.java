@@ -1,6 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.CONFLICT;
+import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.coalesce;
@@ -14,6 +15,7 @@ import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.enums.ProviderSafety;
 import java.util.Map;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
@@ -28,7 +30,8 @@ final class EarlyOutcomeSql {
   private static final Field<String> KIND = named("early_kind", SQLDataType.CLOB);
   private static final Field<String> CODE = named("early_code", SQLDataType.CLOB);
   private static final Field<byte[]> RESULT = named("early_result", SQLDataType.BLOB);
-  private static final Field<Boolean> CONTRADICTS = named("contradicts", SQLDataType.BOOLEAN);
+  private static final Field<String> SOURCE = named("early_source", SQLDataType.CLOB);
+  private static final Field<String> CONFLICT_KIND = named("conflict_kind", SQLDataType.CLOB);
 
   private EarlyOutcomeSql() {}
 
@@ -54,6 +57,9 @@ final class EarlyOutcomeSql {
         applied
             .and(job.causedBy(Exit.REJECTED))
             .or(applied.not().and(job.causedBy(Exit.SUCCEEDED)));
+    Field<String> conflict =
+        when(contradicts, inline("rejected_effect"))
+            .when(isSecondEffect(job), inline("duplicate_effect"));
     return name("merged")
         .asMaterialized(
             select(
@@ -61,10 +67,30 @@ final class EarlyOutcomeSql {
                         .fieldStream()
                         .<Field<?>>map(each -> replaced.getOrDefault(each.getName(), each))
                         .toList())
-                .select(ENTRY, field(contradicts).as(CONTRADICTS))
+                .select(ENTRY, conflict.as(CONFLICT_KIND))
                 .from(locked)
                 .leftJoin(lateral(find(job)))
                 .on(trueCondition()));
+  }
+
+  /** Whether two attempts succeeded, and the provider did not deduplicate them. */
+  private static Condition isSecondEffect(TransitionRowSql job) {
+    Condition isDistinct =
+        CONTRACT
+            .PROVIDER_SAFETY
+            .ne(inline(ProviderSafety.idempotent))
+            .and(
+                CONTRACT
+                    .PROVIDER_SAFETY
+                    .ne(inline(ProviderSafety.provider_keyed))
+                    .or(RESULT.ne(job.get(TransitionSql.RESULT))));
+    return job.causedBy(Exit.SUCCEEDED)
+        .and(SOURCE.eq(inline("worker")))
+        .and(
+            field(
+                select(field(isDistinct))
+                    .from(CONTRACT)
+                    .where(CONTRACT.CONTRACT_KEY.eq(job.get(DISPATCH.CONTRACT_KEY)))));
   }
 
   /** A pending exit always looks, because retrying a failed job resets {@code has_outcome}. */
@@ -75,15 +101,21 @@ final class EarlyOutcomeSql {
                 job.get(DISPATCH.SCOPE_KEY),
                 job.get(DISPATCH.WORK_ID),
                 job.get(TransitionSql.REFERENCE))
-            .as("found", ENTRY.getName(), KIND.getName(), CODE.getName(), RESULT.getName());
-    return select(ENTRY, KIND, CODE, RESULT)
+            .as(
+                "found",
+                ENTRY.getName(),
+                KIND.getName(),
+                SOURCE.getName(),
+                CODE.getName(),
+                RESULT.getName());
+    return select(ENTRY, KIND, SOURCE, CODE, RESULT)
         .from(call)
         .where(job.is(DISPATCH.HAS_OUTCOME).or(job.causedBy(Exit.PENDING)))
         .offset(inline(0)) // evaluates the condition before the function
         .asTable("early");
   }
 
-  /** Records a conflict if one side reports a success and the other a rejection. */
+  /** Records a conflict between the exit and the earlier outcome. */
   static CommonTableExpression<?> insertConflicts(CommonTableExpression<?> merged) {
     TransitionRowSql job = new TransitionRowSql(merged);
     return name("conflicts")
@@ -95,9 +127,9 @@ final class EarlyOutcomeSql {
                             job.get(DISPATCH.SCOPE_KEY),
                             job.get(DISPATCH.WORK_ID),
                             job.get(ENTRY),
-                            inline("rejected_effect"))
+                            job.get(CONFLICT_KIND))
                         .from(merged)
-                        .where(job.is(CONTRADICTS)))
+                        .where(job.get(CONFLICT_KIND).isNotNull()))
                 .onConflictDoNothing()
                 .returning(inline(1).as("inserted")));
   }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.handoff;
 
+import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.PERMIT;
@@ -22,6 +23,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.generated.enums.ProviderSafety;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.HandoffRecordSql;
 import dev.handofffence.internal.sql.Binds;
@@ -89,6 +91,8 @@ final class HandoffRowsSql {
                   .and(DISPATCH.EPOCH_NO.cast(SQLDataType.VARCHAR).eq(marker())))
           .as("is_ours");
 
+  private static final Field<Boolean> WAS_ACCEPTED = field(wasAccepted()).as("was_accepted");
+
   private static final Table<?> SCOPE_ROW = scope();
   private static final Table<?> WORK_ROW = work();
   private static final Table<?> DISPATCH_ROW = dispatch();
@@ -108,9 +112,7 @@ final class HandoffRowsSql {
           .when(
               column(PERMIT_ROW, PERMIT.STATE).ne(inline(PermitState.admitted)),
               refuse(RowRefusal.PERMIT_SETTLED))
-          .when(
-              condition(column(DISPATCH_ROW, DISPATCH.CONFIRMED)),
-              refuse(RowRefusal.EFFECT_CONFIRMED))
+          .when(condition(column(DISPATCH_ROW, WAS_ACCEPTED)), refuse(RowRefusal.EFFECT_CONFIRMED))
           .when(
               column(DISPATCH_ROW, DISPATCH.CANCEL_REQUESTED_AT).isNotNull(),
               refuse(RowRefusal.CANCELLATION_REQUESTED))
@@ -137,6 +139,23 @@ final class HandoffRowsSql {
           .on(trueCondition());
 
   private HandoffRowsSql() {}
+
+  /**
+   * Whether evidence shows a success, or a pending operation that the provider would not
+   * deduplicate. A job that is unsafe to repeat is never ambiguous when it is claimed.
+   */
+  private static Condition wasAccepted() {
+    Condition isUnsafeToRepeat =
+        field(
+                select(CONTRACT.PROVIDER_SAFETY)
+                    .from(CONTRACT)
+                    .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY)))
+            .in(
+                inline(ProviderSafety.reconcile_before_retry),
+                inline(ProviderSafety.manual_resolution));
+    return condition(DISPATCH.CONFIRMED)
+        .or(condition(DISPATCH.HAS_OUTCOME).and(DISPATCH.AMBIGUOUS).and(isUnsafeToRepeat));
+  }
 
   private static Field<String> marker() {
     return setting(HandoffSessionSql.MARKER_SETTING);
@@ -170,7 +189,7 @@ final class HandoffRowsSql {
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
     return select(
             IS_USABLE,
-            DISPATCH.CONFIRMED,
+            WAS_ACCEPTED,
             DISPATCH.CANCEL_REQUESTED_AT,
             DISPATCH.LEASE_EXPIRES_AT,
             DISPATCH.DEADLINE_AT)

@@ -100,6 +100,10 @@ final class OutcomeSql {
     return scopeKey.eq(SCOPE_KEY).and(workId.eq(WORK_ID));
   }
 
+  /**
+   * The entry can exist only if the caller's snapshot hides it. ON CONFLICT then raises a
+   * serialization failure instead of a unique violation.
+   */
   private static Statement insertOutcome() {
     return Statement.of(
         insertInto(OUTCOME)
@@ -111,7 +115,8 @@ final class OutcomeSql {
             .set(OUTCOME.SOURCE, CommandSql.ACTOR)
             .set(OUTCOME.REFERENCE, REFERENCE_OR_NULL)
             .set(OUTCOME.CODE, DecisionSql.CODE)
-            .set(OUTCOME.RESULT, DecisionSql.RESULT));
+            .set(OUTCOME.RESULT, DecisionSql.RESULT)
+            .onConflictDoNothing());
   }
 
   private static Statement insertEvent() {

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.store;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -64,13 +65,22 @@ public final class LookupSql {
                       .limit(inline(1))))
           .as("code");
 
-  /** The last pending operation of the job in {@code work}. */
+  /** The last pending operation of the job in {@code work}. A failover may have lost its permit. */
   public static final Field<String> REFERENCE =
-      field(
-              ofPermits(PERMIT.REFERENCE)
-                  .and(PERMIT.REFERENCE.isNotNull())
-                  .orderBy(PERMIT.LEASE_GENERATION.desc())
-                  .limit(inline(1)))
+      coalesce(
+              field(
+                  ofPermits(PERMIT.REFERENCE)
+                      .and(PERMIT.REFERENCE.isNotNull())
+                      .orderBy(PERMIT.LEASE_GENERATION.desc())
+                      .limit(inline(1))),
+              field(
+                  select(OUTCOME.REFERENCE)
+                      .from(OUTCOME)
+                      .where(OUTCOME.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+                      .and(OUTCOME.WORK_ID.eq(WORK.WORK_ID))
+                      .and(OUTCOME.KIND.eq(inline("pending")))
+                      .orderBy(OUTCOME.ENTRY.desc())
+                      .limit(inline(1))))
           .as("reference");
 
   private static final Statement FIND =

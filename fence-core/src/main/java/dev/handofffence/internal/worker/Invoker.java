@@ -91,9 +91,9 @@ final class Invoker {
       applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      ambiguous(attempt, "executor_interrupted", e);
+      threw(attempt, call.invocation, "executor_interrupted", e);
     } catch (Throwable e) { // including Errors: the effect may have happened
-      ambiguous(attempt, "executor_exception", e);
+      threw(attempt, call.invocation, "executor_exception", e);
     } finally {
       attempt.sent(call.invocation.mayHaveSent(attempt.terms().providerSafety()));
       events.exited(attempt, System.nanoTime() - startedAt);
@@ -241,8 +241,13 @@ final class Invoker {
     }
   }
 
-  private static void ambiguous(Attempt attempt, String code, Throwable failure) {
-    attempt.setOutcome(Exit.UNKNOWN, code, null);
+  private static void threw(
+      Attempt attempt, Invocation invocation, String code, Throwable failure) {
+    if (invocation.observed() instanceof WorkExit.Pending<?> pending) {
+      attempt.setPending(pending);
+    } else {
+      attempt.setOutcome(Exit.UNKNOWN, code, null);
+    }
     attempt.failed(failure);
   }
 }

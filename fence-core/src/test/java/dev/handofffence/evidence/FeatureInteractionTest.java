@@ -1,0 +1,182 @@
+package dev.handofffence.evidence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Handoff;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Evidence combined with failovers, concurrent attempts and stricter isolation levels. */
+class FeatureInteractionTest {
+
+  @AutoClose private final Store store = new Store();
+
+  @Test
+  void latePendingOutcome_stopsTheNextHandoff() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    payment.loseLease();
+    payment.resolve(Evidence.notApplied());
+    payment.run(
+        work -> {
+          respond.run();
+          return payment.send(work, key -> Payment.pending("pi_2"));
+        });
+
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.complete("pi_1", Evidence.applied("paid")))
+        .isEqualTo(OutcomeStatus.COMPLETED);
+  }
+
+  @Test
+  void exceptionAfterAPendingResponse_keepsTheJobPending() {
+    Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
+    payment.run(
+        work -> {
+          payment.send(work, key -> Payment.pending("pi_1"));
+          throw new IllegalStateException("metrics are unavailable");
+        });
+
+    assertThat(payment.state()).isEqualTo(WorkState.PENDING);
+    assertThat(payment.work().reference()).contains("pi_1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, ch_1, 1",
+    "PROVIDER_KEYED, ch_1, 0",
+    "PROVIDER_KEYED, ch_2, 1",
+    "IDEMPOTENT, ch_2, 0"
+  })
+  void lateSuccessDuringTheNextSend_revealsASecondEffect(
+      ProviderSafety safety, String second, int conflicts) {
+    Payment payment = new Payment(store, safety);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    loseClaim();
+    payment.resolve(Evidence.notApplied());
+    payment.attempt(
+        key -> {
+          respond.run();
+          return WorkExit.succeeded(second);
+        });
+
+    assertThat(payment.sends).hasValue(2);
+    assertThat(payment.conflicts()).hasSize(conflicts);
+  }
+
+  @Test
+  void lostClaim_isNotMistakenForTheNextClaimOfItsWorker() {
+    Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
+    Handoff.Send<WorkExit<String>> slowProvider =
+        key -> {
+          loseClaim();
+          // Unlike a direct wait, join() ignores the interrupt for the lost lease.
+          CompletableFuture.runAsync(
+                  () ->
+                      await()
+                          .atMost(Payment.TIMEOUT)
+                          .until(() -> store.permits(payment.id).contains("no_effect")))
+              .join();
+          return WorkExit.succeeded("ch_1");
+        };
+    Worker worker = payment.worker(work -> payment.send(work, slowProvider)).start();
+    try (worker) {
+      await().atMost(Payment.TIMEOUT).until(() -> payment.state() == WorkState.SUCCEEDED);
+    }
+
+    assertThat(payment.conflicts()).isEmpty();
+  }
+
+  @Test
+  void noDataLoss_keepsTheAmbiguityOfAPendingOperation() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    loseClaim();
+    respond.run();
+
+    assertThat(payment.operator.confirmNoDataLoss(1, Payment.AUDIT)).isZero();
+    assertThat(payment.details().work().ambiguous()).isTrue();
+  }
+
+  @Test
+  void pendingOutcomeOfALostClaim_passesItsReferenceToTheReconciler() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    payment.reconciler =
+        (work, token) -> work.reference().map(Evidence::applied).orElseGet(Evidence::notApplied);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    loseClaim();
+    respond.run();
+    payment.timeOut();
+    payment.runDue();
+
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.work().result()).contains("pi_1");
+  }
+
+  @Test
+  void noDataLoss_keepsTheAmbiguityOfAnEarlierRestore() {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    store.rotateEpoch();
+    store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+    assertThat(
+            store
+                .operator()
+                .releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT)
+                .changed())
+        .isOne();
+    store.operator().confirmNoDataLoss(1, Payment.AUDIT);
+    payment.runDue();
+
+    assertThat(payment.sends).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Connection.TRANSACTION_REPEATABLE_READ, Connection.TRANSACTION_SERIALIZABLE})
+  void concurrentWebhooks_causeASerializationFailure(int isolation) throws SQLException {
+    Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
+    payment.attempt(key -> WorkExit.succeeded("paid"));
+    try (Connection tx = store.database.runtime().getConnection()) {
+      tx.setAutoCommit(false);
+      tx.setTransactionIsolation(isolation);
+      WorkQueue queue = payment.queue.in(tx);
+      assertThat(queue.find(payment.contract, "order")).isPresent();
+      payment.complete("pi_1", Evidence.applied("paid"));
+
+      assertThatThrownBy(
+              () -> queue.complete(payment.contract, "order", "pi_2", Evidence.applied("again")))
+          .rootCause()
+          .hasFieldOrPropertyWithValue("SQLState", "40001");
+      tx.rollback();
+    }
+  }
+
+  /** Simulates a failover to a standby that has the job but not its first claim. */
+  private void loseClaim() {
+    store.database.unchecked(
+        """
+        WITH handoffs AS (DELETE FROM durable.handoff),
+             permits AS (DELETE FROM durable.permit),
+             promoted AS (UPDATE durable.server SET timeline = 0)
+        UPDATE durable.dispatch SET state = 'ready', attempt = 0, lease_generation = 0,
+            lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL
+        """);
+    store.database.execute("SELECT durable.check_server()");
+  }
+}
