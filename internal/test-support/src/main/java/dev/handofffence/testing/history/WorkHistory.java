@@ -143,6 +143,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   boolean isDecided(Instant from, Instant until) {
     return all(Event.class)
         .filter(event -> event.actor() != null)
+        .filter(event -> !List.of("late_outcome", "outcome").contains(event.event()))
         .anyMatch(event -> !event.at().isBefore(from) && !event.at().isAfter(until));
   }
 

@@ -251,6 +251,17 @@ class RuleTest {
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
 
+  @Test
+  void lateOutcome_requiresNoSecondCallback() {
+    HistoryBuilder late =
+        ended("failed")
+            .and(
+                new Completion(at(70), "failed"),
+                new Event(at(80), "late_outcome", 1, "worker"),
+                new AtRest(at(900)));
+    assertThat(Rule.COMPLETION_CALLBACK_RUNS_ONCE.breaches(late.history())).isEmpty();
+  }
+
   /** A retried job finishes again and gets another callback. */
   @Test
   void retriedJob_getsACallbackPerCompletion() {
