@@ -28,7 +28,18 @@ public record WorkStatistics(
     Optional<Long> earlierBacklog,
     List<String> contracts) {
 
-  /** Copies the lists. */
+  /**
+   * Copies the lists.
+   *
+   * @param readAt when the statistics were read
+   * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
+   * @param errors at most 100 causes: errors before declines, then those of the last five minutes,
+   *     then the most frequent
+   * @param unfinished the current counts of unfinished jobs, largest first
+   * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker
+   *     took one
+   * @param contracts the names of all stored contracts, sorted
+   */
   public WorkStatistics {
     buckets = List.copyOf(buckets);
     errors = List.copyOf(errors);

@@ -66,7 +66,7 @@ public final class FenceConsole {
    * @return a copy with this data source
    */
   public FenceConsole viewer(DataSource dataSource) {
-    return new FenceConsole(operator, Objects.requireNonNull(dataSource, "login"), tokens);
+    return new FenceConsole(operator, Objects.requireNonNull(dataSource, "dataSource"), tokens);
   }
 
   /**
