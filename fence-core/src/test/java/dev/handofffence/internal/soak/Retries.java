@@ -41,7 +41,7 @@ final class Retries {
     if (nanos > LONG_NANOS) {
       String where =
           StackWalker.getInstance().walk(s -> s.skip(2).findFirst().orElseThrow()).toString();
-      WorkSoak.report("%.1f s at %s; last heard: %s".formatted(nanos / 1e9, where, heard));
+      WorkSoak.report("%.1f s at %s; last error: %s".formatted(nanos / 1e9, where, heard));
     }
   }
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "retention",
     description = {
-      "Purges finished jobs and expired idempotency keys.",
+      "Purges finished jobs and expired job keys.",
       "Run it daily. It is safe to interrupt."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
@@ -33,7 +33,7 @@ final class RetentionCommand extends StoreCommand {
       paramLabel = "TIME",
       converter = Times.DurationConverter.class,
       description = {
-        "How long to keep idempotency keys (default: ${DEFAULT-VALUE}).",
+        "How long to keep job keys (default: ${DEFAULT-VALUE}).",
         "Enqueueing an expired key creates a new job and repeats the effect."
       })
   private Duration keys;

@@ -196,8 +196,13 @@ final class ConsoleFixture implements AutoCloseable {
 
   /** Returns the hidden fields of the page's action form. */
   static Map<String, String> form(HttpResponse<String> page) {
+    return form(page, "<form class=\"actions\"");
+  }
+
+  /** Returns the hidden fields of the first form whose start tag contains the marker. */
+  static Map<String, String> form(HttpResponse<String> page, String marker) {
     String body = page.body();
-    int begin = body.indexOf("<form class=\"actions\"");
+    int begin = body.indexOf(marker);
     Matcher field =
         FIELD.matcher(begin < 0 ? "" : body.substring(begin, body.indexOf("</form>", begin)));
     Map<String, String> fields = new LinkedHashMap<>();

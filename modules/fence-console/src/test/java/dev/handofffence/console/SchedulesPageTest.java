@@ -2,10 +2,13 @@ package dev.handofffence.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Page;
 import dev.handofffence.Schedule;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SchedulesPageTest {
@@ -28,8 +31,28 @@ class SchedulesPageTest {
     assertThat(submit("delete")).contains("No schedules found.");
   }
 
+  @Test
+  @Tag("slow")
+  void page_isAccessible() {
+    console
+        .queue()
+        .schedule(Schedule.every("weekly-invoices", Duration.ofDays(7), ConsoleFixture.CHARGE, ""));
+    try (Chromium chromium = Chromium.start()) {
+      Page page =
+          chromium
+              .open(
+                  new Browser.NewContextOptions()
+                      .setExtraHTTPHeaders(Map.of("X-User", "anna"))
+                      .setBypassCSP(true))
+              .newPage();
+      page.navigate(console.url("/schedules"));
+      PageChecks.at(page, "schedules");
+    }
+  }
+
   private String submit(String action) {
-    Map<String, String> form = ConsoleFixture.form(console.get("anna", "/schedules"));
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/schedules"), "method=\"post\"");
     form.putAll(Map.of("schedule", "shop/weekly", "action", action, "reason", "test"));
     return console.post("anna", "/schedules", form).body();
   }

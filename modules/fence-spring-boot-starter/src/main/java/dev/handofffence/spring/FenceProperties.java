@@ -134,7 +134,7 @@ record FenceProperties(
    */
   record Retention(
       @Nullable Duration workTtl,
-      @DefaultValue("365d") Duration keyTtl,
+      @DefaultValue("400d") Duration keyTtl,
       @DefaultValue("1h") Duration interval,
       @Nullable String username,
       @Nullable String password) {
