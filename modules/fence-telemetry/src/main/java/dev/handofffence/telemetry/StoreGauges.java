@@ -157,7 +157,7 @@ final class StoreGauges implements AutoCloseable {
     pending.register(rows(counts, each -> each.state() == WorkState.PENDING), true);
   }
 
-  private void showConflicts(List<WorkConflict> open) {
+  void showConflicts(List<WorkConflict> open) {
     conflicts.register(
         rows(
             open.stream()

@@ -11,14 +11,17 @@ import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import dev.handofffence.worker.WorkerHealth.State;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -106,6 +109,7 @@ class WorkMetricsTest {
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
       store.showFailovers(List.of());
+      store.showConflicts(List.of(conflict()));
       store.showSchedules(
           List.of(new ScheduleView.Count("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
       store.showFailingCalls(
@@ -187,8 +191,26 @@ class WorkMetricsTest {
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
       Set<String> named = names(Files.readString(MONITORING.resolve(file)));
       assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(15);
+      assertThat(named).as(file).hasSize(16);
     }
+  }
+
+  /** The gauge reads only the contract name of the job. */
+  private static WorkConflict conflict() {
+    WorkView job =
+        (WorkView)
+            Proxy.newProxyInstance(
+                WorkView.class.getClassLoader(),
+                new Class<?>[] {WorkView.class},
+                (proxy, method, arguments) -> "charge-card");
+    return new WorkConflict(
+        job,
+        1,
+        WorkConflict.Kind.UNEXPECTED_EFFECT,
+        Instant.EPOCH,
+        "webhook",
+        Optional.empty(),
+        Optional.empty());
   }
 
   private static Set<String> names(String text) {

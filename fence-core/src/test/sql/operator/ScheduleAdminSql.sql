@@ -1,0 +1,92 @@
+-- ScheduleAdminSql.COUNTS
+select
+  durable.all_schedules.contract_name,
+  case
+    when durable.all_schedules.paused = true then 'PAUSED'
+    when durable.all_schedules.error is not null then 'FAILING'
+    when durable.all_schedules.overdue = true then 'OVERDUE'
+    else 'ACTIVE'
+  end as status,
+  count(*) as total,
+  cast(
+    sum(durable.all_schedules.skipped_runs)
+    as bigint
+  ) as skipped
+from durable.all_schedules
+group by durable.all_schedules.contract_name, status;
+
+-- ScheduleAdminSql.DELETE[0]
+delete from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+)
+returning durable.schedule.scope_key;
+
+-- ScheduleAdminSql.LIST
+select
+  durable.all_schedules.scope_id,
+  durable.all_schedules.name,
+  durable.all_schedules.contract_name,
+  durable.all_schedules.expression,
+  durable.all_schedules.zone,
+  durable.all_schedules.declared,
+  durable.all_schedules.paused,
+  durable.all_schedules.next_at,
+  durable.all_schedules.overdue,
+  durable.all_schedules.last_run_at,
+  durable.all_schedules.last_work_id,
+  durable.all_schedules.skipped_runs,
+  durable.all_schedules.last_skipped_at,
+  durable.all_schedules.error,
+  case
+    when durable.all_schedules.paused = true then 'PAUSED'
+    when durable.all_schedules.error is not null then 'FAILING'
+    when durable.all_schedules.overdue = true then 'OVERDUE'
+    else 'ACTIVE'
+  end as status
+from durable.all_schedules
+where (
+  :name in (
+    durable.all_schedules.scope_id, durable.all_schedules.contract_name
+  )
+  or (pg_catalog.starts_with(durable.all_schedules.name, :name))
+)
+order by durable.all_schedules.next_at, durable.all_schedules.scope_id, durable.all_schedules.name
+fetch next :limit rows only;
+
+-- ScheduleAdminSql.LOCK
+select durable.schedule.scope_key
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+  and :scope_id = (
+    select durable.scope.scope_id
+    from durable.scope
+    where durable.scope.scope_key = :scope_key
+  )
+)
+for update;
+
+-- ScheduleAdminSql.PAUSE[0]
+update durable.schedule
+set
+  paused = true
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+  and durable.schedule.paused <> true
+)
+returning durable.schedule.scope_key;
+
+-- ScheduleAdminSql.RESUME[0]
+update durable.schedule
+set
+  paused = false
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+  and durable.schedule.paused <> false
+)
+returning durable.schedule.scope_key;

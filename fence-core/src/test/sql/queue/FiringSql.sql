@@ -1,0 +1,195 @@
+-- FiringSql.ADVANCE[0]
+update durable.schedule
+set
+  next_at = pg_catalog.to_timestamp(cast(:next_at as double precision)),
+  next_label = :next_label,
+  due_at = greatest(
+    pg_catalog.clock_timestamp(),
+    (pg_catalog.to_timestamp(cast(:next_at as double precision)) - durable.schedule.clock_offset)
+  ),
+  error = null
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.DUE
+select
+  durable.schedule.scope_key,
+  durable.schedule.name,
+  durable.schedule.contract_name,
+  durable.schedule.contract_version,
+  durable.schedule.payload_format,
+  durable.schedule.payload,
+  durable.schedule.expression,
+  durable.schedule.zone,
+  durable.schedule.starts_at,
+  durable.schedule.catch_up,
+  durable.schedule.overlap,
+  durable.schedule.declared,
+  durable.schedule.changed_at,
+  durable.schedule.next_at,
+  durable.schedule.next_label,
+  durable.schedule.due_at,
+  durable.schedule.clock_offset,
+  durable.schedule.paused,
+  durable.schedule.last_work_id,
+  durable.schedule.last_run_at,
+  durable.schedule.skipped_runs,
+  durable.schedule.last_skipped_at,
+  durable.schedule.error,
+  (
+    select durable.scope.scope_id
+    from durable.scope
+    where (
+      durable.scope.scope_key = :scope_key
+      and durable.scope.disabled_at is null
+    )
+  ) as scope_id,
+  (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.due_at <= cast(
+    current_timestamp
+    as timestamp with time zone
+  )
+  and (
+    select durable.scope.scope_id
+    from durable.scope
+    where (
+      durable.scope.scope_key = :scope_key
+      and durable.scope.disabled_at is null
+    )
+  ) is not null
+  and ((durable.schedule.contract_name || '/') || durable.schedule.contract_version) = any (
+    cast(
+      :contracts
+      as text[]
+    )
+  )
+  and (
+    case
+      when durable.schedule.declared = true then durable.schedule.name
+    end is null
+    or case
+      when durable.schedule.declared = true then durable.schedule.name
+    end = any (
+      cast(
+        :declared
+        as text[]
+      )
+    )
+  )
+)
+order by durable.schedule.due_at
+fetch next 1 rows only
+for update skip locked;
+
+-- FiringSql.LAST_JOB
+select (exists (select 1 as one
+from durable.dispatch
+where (
+  durable.dispatch.scope_key = durable.schedule.scope_key
+  and durable.dispatch.work_id = durable.schedule.last_work_id
+))) as has_unfinished_job
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.LOCK[0]
+select case
+  when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+end;
+
+-- FiringSql.LOCK[1]: FiringSql.DUE
+
+-- FiringSql.POLL
+select
+  durable.schedule_queue.scope_key,
+  pg_catalog.date_part(
+    'epoch',
+    (durable.schedule_queue.due_at - pg_catalog.clock_timestamp())
+  ) as seconds_until_due
+from durable.schedule_queue
+where (
+  durable.schedule_queue.due_at <= (cast(
+    current_timestamp
+    as timestamp with time zone
+  ) + make_interval(secs => 60))
+  and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
+    cast(
+      :contracts
+      as text[]
+    )
+  )
+  and (
+    durable.schedule_queue.declared_name is null
+    or durable.schedule_queue.declared_name = any (
+      cast(
+        :declared
+        as text[]
+      )
+    )
+  )
+)
+order by durable.schedule_queue.due_at
+fetch next 100 rows only;
+
+-- FiringSql.POLL_BY_INDEX[0]
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- FiringSql.POLL_BY_INDEX[1]: FiringSql.POLL
+
+-- FiringSql.POSTPONE[0]
+update durable.schedule
+set
+  due_at = (pg_catalog.clock_timestamp() + make_interval(secs => 60)),
+  error = :error
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.RECORD_RUN[0]
+select durable.mark_repeated_run(
+  :scope_key,
+  cast(:work_id as uuid),
+  (pg_catalog.to_timestamp(cast(:planned_at as double precision)) - durable.schedule.clock_offset)
+)
+from durable.schedule
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.RECORD_RUN[1]
+update durable.schedule
+set
+  last_work_id = cast(:work_id as uuid),
+  last_run_at = pg_catalog.to_timestamp(cast(:planned_at as double precision))
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
+
+-- FiringSql.RECORD_SKIPPED[0]
+update durable.schedule
+set
+  skipped_runs = (durable.schedule.skipped_runs + :skipped),
+  last_skipped_at = pg_catalog.to_timestamp(cast(:planned_at as double precision))
+where (
+  durable.schedule.scope_key = :scope_key
+  and durable.schedule.name = :name
+);
