@@ -111,7 +111,7 @@ class CliSecurityTest {
 
     assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.OK);
     assertThat(SHELL.fence(scope).err()).contains("DUR425", "not disabled");
-    SHELL.fence("scopes", "disable", "acme", "--reason", "left");
+    SHELL.fence("scopes", "disable", "--yes", "acme", "--reason", "left");
     assertThat(SHELL.fence(scope).out()).containsPattern("erased +1");
     assertThat(SHELL.fence(job.split(" ")).exit()).isEqualTo(Exit.NO_MATCH);
   }
