@@ -96,6 +96,7 @@ final class ShopDatabase implements AutoCloseable {
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() - interval '1 second'"
             + " WHERE state = 'leased'");
     admin.execute("UPDATE durable.dispatch SET due_at = clock_timestamp() WHERE state = 'ready'");
+    admin.execute("UPDATE durable.completion_event SET due_at = clock_timestamp()");
   }
 
   /** Returns the order's payment status, or null if the job has not finished. */
