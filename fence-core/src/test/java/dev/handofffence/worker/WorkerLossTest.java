@@ -145,7 +145,8 @@ class WorkerLossTest {
     loss.run();
     WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-    assertThat(worker.health().problem()).isEmpty();
+    // Each loop reports the lost session until its own next iteration.
+    WorkerFixture.until(() -> worker.health().problem().isEmpty());
   }
 
   private Worker.Builder newWorker(WireProxy proxy) {
