@@ -50,6 +50,11 @@ final class Connections {
     return isUnderLoad ? borrowed : main;
   }
 
+  /** Returns the connection on which other threads can poll across scopes. */
+  StoreConnection forSharedPolls() {
+    return dispatcher == null ? main() : dispatcher;
+  }
+
   /** Returns the dispatcher connection for the claim thread's next round trip. */
   StoreConnection forPolls() {
     return dispatcher == null ? forClaims() : dispatcher;

@@ -92,7 +92,7 @@ final class DefaultWorker implements Worker {
             "schedules",
             "Firing schedules",
             new ScheduleTask(
-                config, engine.connections().main(), () -> mayClaim() && !isDraining(), this::wake),
+                config, engine.connections(), () -> mayClaim() && !isDraining(), this::wake),
             () -> {});
     this.polling =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());

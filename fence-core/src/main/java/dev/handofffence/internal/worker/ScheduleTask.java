@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * One iteration of the thread that fires schedules. It polls on the main connection, and borrows
+ * One iteration of the thread that fires schedules. It polls on a shared connection, and borrows
  * one to write so that it cannot delay outcomes.
  *
  * @param onEnqueued wakes the claim thread
  */
 record ScheduleTask(
-    WorkerConfig config, StoreConnection main, BooleanSupplier mayFire, Runnable onEnqueued)
+    WorkerConfig config, Connections connections, BooleanSupplier mayFire, Runnable onEnqueued)
     implements Loop.Task {
   private static final long RECHECK_NANOS = Duration.ofMillis(100).toNanos();
   private static final long MIN_POLL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -22,16 +22,21 @@ record ScheduleTask(
     if (!mayFire.getAsBoolean()) {
       return RECHECK_NANOS;
     }
-    boolean sharesPool = config.dispatcherDataSource() == config.runtimeDataSource();
-    try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource());
-        StoreConnection dispatcher = new StoreConnection(config.dispatcherDataSource())) {
+    // A second dispatcher connection would wait indefinitely on a pool of one.
+    StoreConnection poll = connections.forSharedPolls();
+    boolean borrowed = !poll.isOpen();
+    try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       config.scheduler().declare(runtime);
-      Duration delay = config.scheduler().fireDue(sharesPool ? main : dispatcher, runtime, mayFire);
+      Duration delay = config.scheduler().fireDue(poll, runtime, mayFire);
       if (delay.isZero()) {
         onEnqueued.run();
       }
       return Math.min(
           delay.toNanos(), Math.max(MIN_POLL_NANOS, config.maxPollInterval().toNanos()));
+    } finally {
+      if (poll != connections.main() && (borrowed || !mayFire.getAsBoolean())) {
+        poll.close();
+      }
     }
   }
 }
