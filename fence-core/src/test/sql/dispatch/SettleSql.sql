@@ -824,6 +824,7 @@ with
       work_id,
       event,
       code,
+      actor,
       reason
     )
     select
@@ -833,6 +834,7 @@ with
       output.work_id,
       'suspended',
       output.code,
+      null,
       output.next
     from output
     where (
@@ -1697,6 +1699,7 @@ with
       work_id,
       event,
       code,
+      actor,
       reason
     )
     select
@@ -1706,6 +1709,7 @@ with
       output.work_id,
       'suspended',
       output.code,
+      null,
       output.next
     from output
     where (
@@ -2570,6 +2574,7 @@ with
       work_id,
       event,
       code,
+      actor,
       reason
     )
     select
@@ -2579,6 +2584,7 @@ with
       output.work_id,
       'suspended',
       output.code,
+      null,
       output.next
     from output
     where (

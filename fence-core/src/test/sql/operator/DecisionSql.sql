@@ -608,6 +608,7 @@ with
       work_id,
       event,
       code,
+      actor,
       reason
     )
     select
@@ -617,6 +618,7 @@ with
       output.work_id,
       'suspended',
       output.code,
+      null,
       output.next
     from output
     where (
@@ -977,7 +979,9 @@ insert into durable.work_event (
   lease_generation,
   work_id,
   event,
-  code
+  code,
+  actor,
+  reason
 )
 select
   durable.work.finished_at,
@@ -985,7 +989,9 @@ select
   (durable.dispatch.lease_generation - 1),
   durable.work.work_id,
   cast(durable.work.final_state as text),
-  durable.work.code
+  durable.work.code,
+  null,
+  null
 from durable.work
   join durable.dispatch
     on (

@@ -10,7 +10,6 @@ import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
@@ -19,6 +18,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.SuspendReason;
+import dev.handofffence.internal.store.HistorySql;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -301,16 +301,7 @@ public final class TransitionSql {
   private static CommonTableExpression<?> recordSuspension(TransitionRowSql job) {
     return name("suspension_event")
         .as(
-            insertInto(
-                    WORK_EVENT,
-                    WORK_EVENT.RECORDED_AT,
-                    WORK_EVENT.SCOPE_KEY,
-                    WORK_EVENT.LEASE_GENERATION,
-                    WORK_EVENT.WORK_ID,
-                    WORK_EVENT.EVENT,
-                    WORK_EVENT.CODE,
-                    WORK_EVENT.REASON)
-                .select(
+            HistorySql.insert(
                     select(
                             job.get(NOW),
                             job.get(DISPATCH.SCOPE_KEY),
@@ -318,6 +309,7 @@ public final class TransitionSql {
                             job.get(DISPATCH.WORK_ID),
                             inline("suspended"),
                             job.get(CODE),
+                            HistorySql.NONE,
                             job.get(NEXT))
                         .from(job.cte())
                         .where(job.causedBy(Exit.values()))

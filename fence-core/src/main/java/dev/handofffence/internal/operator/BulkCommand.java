@@ -14,45 +14,37 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
-import javax.sql.DataSource;
 
 /** Applies one command to any number of jobs, in one transaction per batch. Not thread-safe. */
 final class BulkCommand {
 
   private static final int BATCH_SIZE = 500;
 
-  private final DataSource dataSource;
+  private final OperatorContext context;
   private final StoreIdentity store;
   private final CommandSpec spec;
   private final AuditInfo audit;
   private final WorkFilter filter;
-  private final boolean dryRun;
-  private final Consumer<CommandResult> listener;
 
   private final List<WorkRevision> previewed = new ArrayList<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private CommandResult total = CommandResult.of(0, Map.of());
 
   BulkCommand(
-      DataSource dataSource,
+      OperatorContext context,
       StoreIdentity store,
       CommandSpec spec,
       AuditInfo audit,
-      WorkFilter filter,
-      boolean dryRun,
-      Consumer<CommandResult> listener) {
-    this.dataSource = dataSource;
+      WorkFilter filter) {
+    this.context = context;
     this.store = store;
     this.spec = spec;
     this.audit = audit;
     this.filter = filter;
-    this.dryRun = dryRun;
-    this.listener = listener;
   }
 
   CommandResult execute(List<Long[]> scopeBatches) {
@@ -88,14 +80,14 @@ final class BulkCommand {
     }
     Source source = Search.source(filter, spec.defaultSource());
     for (Long[] scopes : scopeBatches) {
-      Search search = new Search(dataSource, filter, scopes, source);
+      Search search = new Search(context, filter, scopes, source);
       List<WorkRevision> first = nextPage(search);
       if (search.isAtEnd()) {
         pages.accept(first);
         continue;
       }
       for (Long scopeKey : scopes) { // large results are faster to read one scope at a time
-        Search ofScope = new Search(dataSource, filter, new Long[] {scopeKey}, source);
+        Search ofScope = new Search(context, filter, new Long[] {scopeKey}, source);
         while (!ofScope.isAtEnd()) {
           pages.accept(nextPage(ofScope));
         }
@@ -104,7 +96,7 @@ final class BulkCommand {
   }
 
   private static List<WorkRevision> nextPage(Search search) {
-    return Objects.requireNonNull(search.next()).jobs().stream().map(BulkCommand::seen).toList();
+    return search.next().stream().map(BulkCommand::seen).toList();
   }
 
   private static WorkRevision seen(WorkView work) {
@@ -118,7 +110,7 @@ final class BulkCommand {
       for (int from = 0; from < ofScope.size(); from += BATCH_SIZE) {
         int to = Math.min(from + BATCH_SIZE, ofScope.size());
         total = total.plus(applyOrBisect(ofScope.subList(from, to)));
-        listener.accept(total);
+        context.listener().accept(total);
       }
     }
   }
@@ -143,7 +135,9 @@ final class BulkCommand {
     Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
     jobs.forEach(job -> revisions.put(job.workId(), revision(job)));
     CommandBatch batch = new CommandBatch(store, spec, audit, jobs.get(0).scope(), revisions);
-    return dryRun ? batch.dryRun(dataSource, this::preview) : batch.execute(dataSource);
+    return context.dryRun()
+        ? batch.dryRun(context.dataSource(), this::preview)
+        : batch.execute(context.dataSource());
   }
 
   private void preview(LockedWork work) {

@@ -20,6 +20,7 @@ import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.HistorySql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
@@ -160,17 +161,7 @@ final class CommandSql {
 
     return name("audit")
         .as(
-            insertInto(
-                    WORK_EVENT,
-                    WORK_EVENT.RECORDED_AT,
-                    WORK_EVENT.SCOPE_KEY,
-                    WORK_EVENT.LEASE_GENERATION,
-                    WORK_EVENT.WORK_ID,
-                    WORK_EVENT.EVENT,
-                    WORK_EVENT.CODE,
-                    WORK_EVENT.ACTOR,
-                    WORK_EVENT.REASON)
-                .select(
+            HistorySql.insert(
                     select(
                             at,
                             CommandPreambleSql.SCOPE_KEY,

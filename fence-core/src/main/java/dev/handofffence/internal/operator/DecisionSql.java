@@ -7,7 +7,6 @@ import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
@@ -39,6 +38,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.HistorySql;
 import dev.handofffence.internal.store.ServerSql;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -209,27 +209,21 @@ final class DecisionSql {
   /** Copies the final state to the history before it is cleared from the work row. */
   private static Statement archiveFinalState() {
     return Statement.of(
-        insertInto(
-                WORK_EVENT,
-                WORK_EVENT.RECORDED_AT,
-                WORK_EVENT.SCOPE_KEY,
-                WORK_EVENT.LEASE_GENERATION,
-                WORK_EVENT.WORK_ID,
-                WORK_EVENT.EVENT,
-                WORK_EVENT.CODE)
-            .select(
-                select(
-                        WORK.FINISHED_AT,
-                        WORK.SCOPE_KEY,
-                        DISPATCH.LEASE_GENERATION.minus(inline(1)),
-                        WORK.WORK_ID,
-                        WORK.FINAL_STATE.cast(SQLDataType.CLOB),
-                        WORK.CODE)
-                    .from(WORK)
-                    .join(DISPATCH)
-                    .on(DISPATCH.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-                    .and(DISPATCH.WORK_ID.eq(WORK.WORK_ID))
-                    .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
+        HistorySql.insert(
+            select(
+                    WORK.FINISHED_AT,
+                    WORK.SCOPE_KEY,
+                    DISPATCH.LEASE_GENERATION.minus(inline(1)),
+                    WORK.WORK_ID,
+                    WORK.FINAL_STATE.cast(SQLDataType.CLOB),
+                    WORK.CODE,
+                    HistorySql.NONE,
+                    HistorySql.NONE)
+                .from(WORK)
+                .join(DISPATCH)
+                .on(DISPATCH.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+                .and(DISPATCH.WORK_ID.eq(WORK.WORK_ID))
+                .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }
 
   private static Statement reopen() {

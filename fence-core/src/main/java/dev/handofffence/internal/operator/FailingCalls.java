@@ -5,14 +5,11 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
@@ -33,32 +30,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 
-/**
- * Lists and retries the failing completion callbacks and reconcilers of the given scope batches.
- */
-record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> scopes) {
+/** Lists and retries the failing completion callbacks and reconcilers. */
+record FailingCalls(OperatorContext context) {
 
   private static final int BATCH_SIZE = 500;
 
   List<FailingCall.Count> counts() {
     Map<List<Object>, FailingCall.Count> counts = new LinkedHashMap<>();
-    for (Long[] batch : scopes) {
-      for (Row row :
-          query(
-              SearchSql.PREAMBLE,
-              FailingCallSql.COUNTS,
-              new Binds().set(SearchSql.SCOPE_KEYS, batch))) {
-        FailingCall.Count count = FailingCallSql.readCount(row);
-        counts.merge(
-            List.of(count.contract(), count.source()),
-            count,
-            (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()));
-      }
+    for (FailingCall.Count count :
+        context.queryAllScopes(FailingCallSql.COUNTS).map(FailingCallSql::readCount).toList()) {
+      counts.merge(
+          List.of(count.contract(), count.source()),
+          count,
+          (a, b) -> new FailingCall.Count(a.contract(), a.source(), a.count() + b.count()));
     }
     return counts.values().stream()
         .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
@@ -66,10 +53,12 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
   }
 
   List<FailingCall> list(WorkFilter filter, int limit) {
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
     if (filter.jobs().isPresent()) {
       throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
     }
-    return scopes.stream()
+    context.store();
+    return context.scopeKeyBatches(filter).stream()
         .flatMap(batch -> byScope(search(filter, batch).first(limit)).stream())
         .flatMap(jobs -> callsOf(jobs).stream())
         .sorted(
@@ -78,8 +67,9 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
         .toList();
   }
 
-  CommandResult retry(
-      WorkFilter filter, AuditInfo audit, boolean dryRun, Consumer<CommandResult> progress) {
+  CommandResult retry(WorkFilter filter, AuditInfo audit) {
+    StoreIdentity store = context.store();
+    AuditInfo complete = context.complete(audit);
     Map<String, Long> counts = new TreeMap<>();
     List<WorkRevision> selected = filter.jobs().orElseGet(() -> select(filter, counts));
     if (filter.key().isPresent() && selected.size() > 1) {
@@ -91,7 +81,7 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
     for (List<WorkRevision> jobs :
         selected.stream().collect(Collectors.groupingBy(WorkRevision::scope)).values()) {
       String scope = jobs.get(0).scope();
-      Command command = new Command(CommandKind.RETRY_CALL, scope, audit, "");
+      Command command = new Command(CommandKind.RETRY_CALL, scope, complete, "");
       for (int from = 0; from < jobs.size(); from += BATCH_SIZE) {
         List<WorkRevision> batch = jobs.subList(from, Math.min(from + BATCH_SIZE, jobs.size()));
         List<WorkRevision> current =
@@ -101,23 +91,25 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
         failing.addAll(current);
         sum =
             sum.plus(
-                dryRun
+                context.dryRun()
                     ? CommandResult.of(ids.size(), Map.of())
                     : OwnTransaction.run(
-                        dataSource, "Retrying calls", tx -> retry(tx, command, ids)));
-        progress.accept(sum);
+                        context.dataSource(),
+                        "Retrying calls",
+                        tx -> retry(tx, store, command, ids)));
+        context.listener().accept(sum);
       }
     }
-    return dryRun ? sum.withPreview(new Preview(failing, counts)) : sum;
+    return context.dryRun() ? sum.withPreview(new Preview(failing, counts)) : sum;
   }
 
   /** Returns all matching jobs, and counts them by contract. */
   private List<WorkRevision> select(WorkFilter filter, Map<String, Long> counts) {
     List<WorkRevision> jobs = new ArrayList<>();
-    for (Long[] batch : scopes) {
+    for (Long[] batch : context.scopeKeyBatches(filter)) {
       Search search = search(filter, batch);
-      for (Search.Page page = search.next(); page != null; page = search.next()) {
-        for (WorkView work : page.jobs()) {
+      while (!search.isAtEnd()) {
+        for (WorkView work : search.next()) {
           jobs.add(new WorkRevision(work.scope(), work.workId(), work.revision()));
           counts.merge(work.contractName(), 1L, Long::sum);
         }
@@ -126,7 +118,8 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
     return jobs.stream().distinct().toList();
   }
 
-  private CommandResult retry(Connection tx, Command command, List<UUID> ids) throws SQLException {
+  private static CommandResult retry(
+      Connection tx, StoreIdentity store, Command command, List<UUID> ids) throws SQLException {
     CommandState state =
         CommandState.of(
             new RoundTrip()
@@ -162,8 +155,7 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
   private Search search(WorkFilter filter, Long[] batch) {
     boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
     SearchSql.Source failing = SearchSql.Source.FAILING_CALL;
-    return new Search(
-        dataSource, filter, batch, isNamed ? Search.source(filter, failing) : failing);
+    return new Search(context, filter, batch, isNamed ? Search.source(filter, failing) : failing);
   }
 
   /** Returns the failing calls among jobs of one scope. */
@@ -176,17 +168,8 @@ record FailingCalls(DataSource dataSource, StoreIdentity store, List<Long[]> sco
     Binds binds =
         CommandSql.TARGETS.bind(
             CommandPreambleSql.scope(scope), ids.map(id -> new CommandSql.Target("", id)).toList());
-    return query(CommandPreambleSql.PREAMBLE, FailingCallSql.CALLS, binds);
-  }
-
-  private Rows query(Statement preamble, Statement query, Binds binds) {
-    return AutocommitConnection.withAnyIsolation(
-        dataSource,
-        "Reading failing calls",
-        connection ->
-            new RoundTrip()
-                .add(Script.of(preamble, query), binds)
-                .send(connection, null)
-                .of(query));
+    return context
+        .query(Script.of(CommandPreambleSql.PREAMBLE, FailingCallSql.CALLS), binds)
+        .of(FailingCallSql.CALLS);
   }
 }

@@ -1,9 +1,7 @@
 package dev.handofffence.internal.operator;
 
-import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operator.SearchSql.Source;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
@@ -12,8 +10,8 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,21 +27,18 @@ final class Search {
   private static final int MAX_PAGE_SIZE = 4_000;
   private static final int PAGE = 500;
 
-  private final DataSource dataSource;
+  private final OperatorContext context;
   private final WorkFilter filter;
   private final Long[] scopes;
   private final Source source;
   private @Nullable UUID before = SearchSql.MAX_ID;
 
-  Search(DataSource dataSource, WorkFilter filter, Long[] scopes, Source source) {
-    this.dataSource = dataSource;
+  Search(OperatorContext context, WorkFilter filter, Long[] scopes, Source source) {
+    this.context = context;
     this.filter = filter;
     this.scopes = scopes;
     this.source = source;
   }
-
-  /** The matches among one page of candidates. */
-  record Page(List<WorkView> jobs) {}
 
   /** Chooses the narrowest candidate set for a filter. */
   static Source source(WorkFilter filter, Source defaultSource) {
@@ -75,20 +70,16 @@ final class Search {
     List<WorkView> found = new ArrayList<>();
     int examine = limit;
     int scanLimit = scopes.length == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
-    for (int examined = 0; examined < scanLimit && found.size() < limit; ) {
-      Page page = next(examine);
-      if (page == null) {
-        break;
-      }
-      found.addAll(page.jobs());
+    for (int examined = 0; examined < scanLimit && found.size() < limit && !isAtEnd(); ) {
+      found.addAll(next(examine));
       examined += examine;
       examine = Math.max(1, Math.min(Math.min(4 * examine, MAX_PAGE_SIZE), scanLimit - examined));
     }
     return found;
   }
 
-  /** Returns the next page, or null after the last. */
-  @Nullable Page next() {
+  /** Returns the matches among the next page of candidates. Requires {@code !isAtEnd()}. */
+  List<WorkView> next() {
     return next(PAGE);
   }
 
@@ -96,23 +87,12 @@ final class Search {
     return before == null;
   }
 
-  private @Nullable Page next(int examine) {
-    UUID from = before;
-    if (from == null) {
-      return null;
-    }
+  private List<WorkView> next(int examine) {
+    UUID from = Objects.requireNonNull(before);
     Binds binds =
         SearchSql.binds(filter, scopes).set(SearchSql.BEFORE, from).set(SearchSql.EXAMINE, examine);
     Statement query = SearchSql.query(source);
-    Rows rows =
-        AutocommitConnection.withAnyIsolation(
-                dataSource,
-                "Searching for jobs",
-                connection ->
-                    new RoundTrip()
-                        .add(Script.of(SearchSql.PREAMBLE, query), binds)
-                        .send(connection, null))
-            .of(query);
+    Rows rows = context.query(Script.of(SearchSql.PREAMBLE, query), binds).of(query);
     List<WorkView> jobs = new ArrayList<>();
     before = null;
     for (Row row : rows) {
@@ -123,6 +103,6 @@ final class Search {
         before = row.get(SearchSql.ID);
       }
     }
-    return new Page(jobs);
+    return jobs;
   }
 }
