@@ -87,7 +87,9 @@ class DuplicateRequestTest {
   void duplicate_returnsCurrentState(String change) {
     String key = UUID.randomUUID().toString();
     String work = enqueue(request(key, "x")).workId().toString();
-    fixture.database().unchecked(change.replaceAll("(;|$)", " WHERE work_id = '" + work + "'$1"));
+    fixture
+        .database()
+        .executeWithoutTriggers(change.replaceAll("(;|$)", " WHERE work_id = '" + work + "'$1"));
 
     assertThat(enqueue(request(key, "x")).state().name().toLowerCase(Locale.ROOT))
         .isEqualTo(

@@ -332,7 +332,7 @@ class HandoffExitsTest {
                       return exit;
                     }));
     sending.await();
-    application.store.database.unchecked(
+    application.store.database.executeWithoutTriggers(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() WHERE state = 'leased'");
 
     assertThat(attempt.result().exit()).isEqualTo(WorkExit.ambiguous("timeout"));

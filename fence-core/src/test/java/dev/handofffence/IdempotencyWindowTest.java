@@ -27,7 +27,7 @@ class IdempotencyWindowTest {
 
   @Test
   void workersDownPastTheWindow_jobIsSuspended() {
-    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
 
     assertNotRepeatedAfter(ofHours(46), contract);
   }
@@ -42,7 +42,7 @@ class IdempotencyWindowTest {
 
   @Test
   void laterAmbiguousAttempts_doNotExtendTheWindow() {
-    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
     billing.pass(ofHours(20));
     billing.chargeAndLoseResponse(contract);
     assertThat(billing.job("order").attempt()).isEqualTo(2);
@@ -52,7 +52,7 @@ class IdempotencyWindowTest {
 
   @Test
   void attemptThatCouldOutlastTheWindow_doesNotStart() {
-    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
 
     assertNotRepeatedAfter(ofHours(24).minus(contract.timeout()), contract);
   }
@@ -70,7 +70,7 @@ class IdempotencyWindowTest {
 
   @Test
   void delayedJobStartedEarly_countsFromItsAttempt() {
-    WorkContract<String, String> contract = keyed(Store.MUCH_LATER.maxAge(ofHours(20)));
+    WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF.maxAge(ofHours(20)));
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(7)));
     store.operator().retry(billing.all().withKey("order"), AUDIT);
     billing.chargeAndLoseResponse(contract);
@@ -80,7 +80,7 @@ class IdempotencyWindowTest {
 
   @Test
   void releaseAfterRestore_countsFromTheEnqueueTime() {
-    WorkContract<String, String> contract = keyed(Store.MUCH_LATER);
+    WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF);
     billing.queue().enqueueAndCommit(contract.request("old", "x"));
     billing.pass(ofHours(25));
     billing.queue().enqueueAndCommit(contract.request("recent", "x"));
@@ -114,7 +114,7 @@ class IdempotencyWindowTest {
 
   @Test
   void snoozePastTheWindow_suspendsTheJob() {
-    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
     billing.pass(ofHours(1));
     billing.exitWith(contract, WorkExit.snooze("not_ready", ofDays(1)));
 
@@ -123,7 +123,7 @@ class IdempotencyWindowTest {
 
   @Test
   void reschedulePastTheWindow_isRefused() {
-    WorkContract<String, String> contract = loseResponse(Store.MUCH_LATER);
+    WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
 
     assertThat(billing.queue().reschedule(contract, "order", Instant.now().plus(ofDays(1))))
         .isEqualTo(RescheduleResult.TOO_LATE);
@@ -131,7 +131,7 @@ class IdempotencyWindowTest {
 
   @Test
   void declaredWindow_replacesTheDefault() {
-    WorkContract<String, String> contract = keyed(Store.MUCH_LATER).idempotencyWindow(ofHours(6));
+    WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF).idempotencyWindow(ofHours(6));
     billing.queue().enqueueAndCommit(contract.request("order", "x"));
     billing.chargeAndLoseResponse(contract);
 
@@ -142,9 +142,9 @@ class IdempotencyWindowTest {
 
   @Test
   void unusableWindow_isRejected() {
-    assertThatThrownBy(() -> keyed(Store.SOON).idempotencyWindow(ofHours(1)))
+    assertThatThrownBy(() -> keyed(Store.SHORT_BACKOFF).idempotencyWindow(ofHours(1)))
         .hasMessageContaining("timeout (1 hour) must be shorter");
-    assertThatThrownBy(() -> keyed(Store.SOON).timeout(ofDays(2)))
+    assertThatThrownBy(() -> keyed(Store.SHORT_BACKOFF).timeout(ofDays(2)))
         .hasMessageContaining("idempotencyWindow (1 day)");
     assertThatThrownBy(
             () -> Store.definition(ProviderSafety.IDEMPOTENT).idempotencyWindow(ofDays(1)))

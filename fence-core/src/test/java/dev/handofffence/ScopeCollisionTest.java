@@ -20,7 +20,7 @@ class ScopeCollisionTest {
     WorkQueue queue = store.queue().scope("intruder");
     UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();
     ScopedRows.simulateCollision(store.database);
-    String before = store.everythingOf(job);
+    String before = store.snapshotOf(job);
     WorkFilter filter = WorkFilter.all().withScope("intruder");
     AuditInfo audit = AuditInfo.reason("a test");
 
@@ -37,7 +37,7 @@ class ScopeCollisionTest {
     assertThatThrownBy(() -> store.database.execute("SELECT durable.read_scope('intruder')"))
         .hasMessageContaining("DUR427");
 
-    assertThat(store.everythingOf(job)).isEqualTo(before);
+    assertThat(store.snapshotOf(job)).isEqualTo(before);
     assertThat(store.database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("1");
   }
 }

@@ -26,7 +26,7 @@ class StartTimeTest {
 
   private final Billing billing = new Billing(store);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.MUCH_LATER);
+      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
   @ParameterizedTest
   @EnumSource

@@ -10,7 +10,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Ledger;
-import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.fixture.ProviderClient;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Locale;
@@ -20,7 +20,7 @@ import javax.sql.DataSource;
 record BreakpointExecutor(
     WorkContract<String, String> contract,
     DataSource database,
-    ProviderLine provider,
+    ProviderClient provider,
     Breakpoints breakpoints)
     implements WorkExecutor<String, String> {
 
@@ -35,7 +35,7 @@ record BreakpointExecutor(
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
     breakpoints.reach(Breakpoint.CLAIMED);
-    String begun = provider.begin(work);
+    String startMarker = provider.begin(work);
     breakpoints.reach(Breakpoint.STARTED);
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
@@ -55,7 +55,7 @@ record BreakpointExecutor(
       work.fence().requireCommitted(handoff);
     }
     breakpoints.reach(Breakpoint.HANDED_OFF);
-    provider.send(work, begun, true);
+    provider.send(work, startMarker, true);
     breakpoints.reach(Breakpoint.SENT);
     return WorkExit.succeeded("sent");
   }

@@ -1,8 +1,8 @@
 package dev.handofffence.crash;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -12,7 +12,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
-import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.fixture.ProviderClient;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.operator.WorkFilter;
@@ -81,7 +81,7 @@ final class CrashFixture implements AutoCloseable {
       DataSource worker,
       DataSource dispatcher,
       UUID epoch,
-      ProviderLine provider,
+      ProviderClient provider,
       Breakpoints breakpoints) {
     WorkQueue queue = WorkQueue.builder(worker).epoch(epoch).build();
     return Worker.builder(queue)
@@ -102,7 +102,7 @@ final class CrashFixture implements AutoCloseable {
         store.database.runtime(),
         store.database.dispatcher(),
         UUID.fromString(store.database.queryValue("SELECT active_epoch FROM durable.store")),
-        new ProviderLine(provider.port()),
+        new ProviderClient(provider.port()),
         breakpoints);
   }
 
@@ -138,7 +138,7 @@ final class CrashFixture implements AutoCloseable {
   }
 
   void cancel(ProviderSafety safety) {
-    assertDone(store.operator().cancel(only(safety), TICKET));
+    assertChangedOne(store.operator().cancel(only(safety), TICKET));
   }
 
   /** Runs a healthy worker once. */
@@ -148,14 +148,14 @@ final class CrashFixture implements AutoCloseable {
 
   /** Resolves the job as not applied and retries it. */
   void proveNotApplied(ProviderSafety safety) {
-    assertDone(store.operator().resolve(only(safety), Evidence.notApplied(), TICKET));
+    assertChangedOne(store.operator().resolve(only(safety), Evidence.notApplied(), TICKET));
     if (state(safety).startsWith("suspended")) {
-      assertDone(store.operator().retry(only(safety), TICKET));
+      assertChangedOne(store.operator().retry(only(safety), TICKET));
     }
   }
 
   private WorkFilter only(ProviderSafety safety) {
-    return about(Store.SCOPE, work(safety));
+    return jobFilter(Store.SCOPE, work(safety));
   }
 
   UUID work(ProviderSafety safety) {

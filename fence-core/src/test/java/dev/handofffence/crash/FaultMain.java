@@ -11,7 +11,7 @@ final class FaultMain {
 
   /** Arguments: the fault and a value for {@code FENCE_TEST_JDBC_URL}. */
   public static void main(String[] arguments) throws Exception {
-    ChildJvm.endWithParent(() -> {});
+    ChildJvm.exitWithParent(() -> {});
     System.setProperty("FENCE_TEST_JDBC_URL", arguments[1]);
     CrashFixture fixture = new CrashFixture();
     Fault.valueOf(arguments[0]).runScenario(fixture);

@@ -4,7 +4,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.fixture.ProviderClient;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.UUID;
@@ -28,14 +28,14 @@ final class WorkerMain implements Breakpoints {
   /** Arguments: URL, epoch, provider port, breakpoint, number of runs, jobs per run. */
   public static void main(String[] arguments) throws InterruptedException {
     WorkerMain breakpoints = new WorkerMain(Breakpoint.valueOf(arguments[3]));
-    ChildJvm.endWithParent(breakpoints.resume::countDown);
+    ChildJvm.exitWithParent(breakpoints.resume::countDown);
     UUID epoch = UUID.fromString(arguments[1]);
     Worker.Builder worker =
         CrashFixture.worker(
             connections(arguments[0], DurableDatabase.RUNTIME),
             connections(arguments[0], DurableDatabase.DISPATCHER),
             epoch,
-            new ProviderLine(Integer.parseInt(arguments[2])),
+            new ProviderClient(Integer.parseInt(arguments[2])),
             breakpoints);
     int maxJobs = Integer.parseInt(arguments[5]);
     for (int run = 0; run < Integer.parseInt(arguments[4]); run++) {

@@ -1,8 +1,8 @@
 package dev.handofffence.diagnostics;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -151,7 +151,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem bulkRetryOfACanceledJob() {
-    assertDone(operator().cancel(about(SCOPE, enqueue()), TICKET));
+    assertChangedOne(operator().cancel(jobFilter(SCOPE, enqueue()), TICKET));
     return refused(operator().retry(WorkFilter.all(), TICKET));
   }
 
@@ -163,14 +163,14 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem secondResolution() {
     suspendedByAnExecutorThatThrows();
-    assertDone(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+    assertChangedOne(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
     return refused(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
   }
 
   Problem retryPastTheWindow() {
     UUID work = enqueue();
     change("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");
-    return refused(operator().retry(about(SCOPE, work), TICKET));
+    return refused(operator().retry(jobFilter(SCOPE, work), TICKET));
   }
 
   Problem failureAfterASend() {
@@ -180,19 +180,19 @@ final class ProblemFixture implements AutoCloseable {
           attempt.handOff(tx -> true).thenSend(key -> "sent");
           return WorkExit.failedWithoutEffect("bookkeeping");
         });
-    return byCode(operator().list(about(SCOPE, work), 1).get(0).code().orElseThrow());
+    return byCode(operator().list(jobFilter(SCOPE, work), 1).get(0).code().orElseThrow());
   }
 
   Problem retryOfPendingWork() {
     UUID work = enqueue();
     runOnce(attempt -> WorkExit.pending("pi_1", Duration.ofDays(1)));
-    return refused(operator().retry(about(SCOPE, work), TICKET));
+    return refused(operator().retry(jobFilter(SCOPE, work), TICKET));
   }
 
   Problem cancellationOfCanceledWork() {
     UUID work = enqueue();
-    assertDone(operator().cancel(about(SCOPE, work), TICKET));
-    return refused(operator().cancel(about(SCOPE, work), TICKET));
+    assertChangedOne(operator().cancel(jobFilter(SCOPE, work), TICKET));
+    return refused(operator().cancel(jobFilter(SCOPE, work), TICKET));
   }
 
   Problem erasureOfAnActiveScope() {
@@ -236,7 +236,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem cancellationOfAnEarlierRevision() {
-    return refused(operator().cancel(about(SCOPE, enqueue()).withRevision(99), TICKET));
+    return refused(operator().cancel(jobFilter(SCOPE, enqueue()).withRevision(99), TICKET));
   }
 
   Problem cancellationOfLockedWork() throws SQLException {
@@ -245,14 +245,14 @@ final class ProblemFixture implements AutoCloseable {
         var statement = competitor.createStatement()) {
       competitor.setAutoCommit(false);
       statement.execute("SELECT FROM durable.work FOR UPDATE");
-      Problem problem = refused(operator().cancel(about(SCOPE, work), TICKET));
+      Problem problem = refused(operator().cancel(jobFilter(SCOPE, work), TICKET));
       competitor.rollback();
       return problem;
     }
   }
 
   Problem releaseOfReadyWork() {
-    return refused(operator().releaseAfterRotation(about(SCOPE, enqueue()), TICKET));
+    return refused(operator().releaseAfterRotation(jobFilter(SCOPE, enqueue()), TICKET));
   }
 
   Problem resolutionWithoutItsResult() {
@@ -411,7 +411,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem workerWithAStuckExecutor() {
     WorkContract<String, String> shortTimeout =
-        Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.SOON)
+        Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.SHORT_BACKOFF)
             .timeout(Duration.ofSeconds(1))
             .leaseDuration(Duration.ofSeconds(1));
     queue().enqueueAndCommit(shortTimeout.request("c", "a note"));
@@ -442,7 +442,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkView view(UUID work) {
-    return operator().list(about(SCOPE, work), 1).get(0);
+    return operator().list(jobFilter(SCOPE, work), 1).get(0);
   }
 
   private WorkOperator operator() {
@@ -480,7 +480,7 @@ final class ProblemFixture implements AutoCloseable {
 
   /** Updates all rows as the superuser, bypassing triggers. */
   private void change(String table, String assignments) {
-    database.unchecked("UPDATE durable.%s SET %s".formatted(table, assignments));
+    database.executeWithoutTriggers("UPDATE durable.%s SET %s".formatted(table, assignments));
   }
 
   private static Problem refused(CommandResult result) {

@@ -169,7 +169,7 @@ class FeatureInteractionTest {
 
   /** Simulates a failover to a standby that has the job but not its first claim. */
   private void loseClaim() {
-    store.database.unchecked(
+    store.database.executeWithoutTriggers(
         """
         WITH handoffs AS (DELETE FROM durable.handoff),
              permits AS (DELETE FROM durable.permit),

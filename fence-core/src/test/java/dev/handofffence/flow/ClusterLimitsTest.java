@@ -55,7 +55,7 @@ class ClusterLimitsTest {
     private Node() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-      ChildJvm.endWithParent(() -> {});
+      ChildJvm.exitWithParent(() -> {});
       HikariDataSource pool = new HikariDataSource();
       pool.setJdbcUrl(arguments[0]);
       pool.setUsername(DurableDatabase.RUNTIME);

@@ -39,7 +39,7 @@ final class FlowFixture implements AutoCloseable {
   private final WorkQueue queue = store.queue();
 
   static WorkContract<String, String> contract() {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
   }
 
   /** Returns an executor that performs a real handoff and then calls the provider. */

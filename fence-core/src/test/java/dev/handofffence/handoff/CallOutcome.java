@@ -13,8 +13,8 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,7 +28,7 @@ import org.jooq.exception.DataAccessException;
 enum CallOutcome {
   PREPARED {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation)
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       assertThat(callFence(work, tx, t -> record(t, operation)))
           .matches(result -> result.orElseThrow().handoffPrepared());
@@ -37,7 +37,7 @@ enum CallOutcome {
 
   DECLINED {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation)
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       assertThat(callFence(work, tx, t -> !record(t, operation)))
           .matches(result -> !result.orElseThrow().handoffPrepared());
@@ -46,7 +46,7 @@ enum CallOutcome {
 
   REFUSED {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation)
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       work.update(Row.DISPATCH, "lease_generation = 2");
       assertThat(callFence(work, tx, t -> record(t, operation)))
@@ -56,7 +56,7 @@ enum CallOutcome {
 
   REFUSED_LATE {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation)
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       Step expireLease =
           t -> {
@@ -70,7 +70,7 @@ enum CallOutcome {
 
   THREW {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation) {
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       Step giveUp =
           t -> {
             record(t, operation);
@@ -82,7 +82,7 @@ enum CallOutcome {
 
   CANCELED {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation) {
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       CancellationSource source = new CancellationSource();
       ConnectionHandoffCallback<SQLException> cancel =
           (t, token) -> {
@@ -96,7 +96,7 @@ enum CallOutcome {
 
   SWALLOWED_AN_ERROR {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation) {
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       Step swallow =
           t -> {
             record(t, operation);
@@ -110,21 +110,21 @@ enum CallOutcome {
 
   CHANGED_THE_SCOPE {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation) {
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       assertViolation(work, tx, operation, "SET LOCAL durable.scopes = '{7}'");
     }
   },
 
   CHANGED_THE_SCOPE_OF_THE_SESSION {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation) {
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       assertViolation(work, tx, operation, "SET durable.scopes = '{7}'");
     }
   },
 
   FAILED_IN_THE_FENCE {
     @Override
-    void produce(DurableDatabase database, PermittedWork work, Connection tx, String operation)
+    void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       execute(tx, "SET LOCAL lock_timeout = '5ms'");
       try (CallerSession other = CallerSession.open(database.superuser())) {
@@ -142,8 +142,7 @@ enum CallOutcome {
   }
 
   /** Makes one fence call with this outcome. */
-  abstract void produce(
-      DurableDatabase database, PermittedWork work, Connection tx, String operation)
+  abstract void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
       throws Exception;
 
   /** Whether the callback's writes stay in the transaction. */
@@ -151,14 +150,14 @@ enum CallOutcome {
     return this == PREPARED;
   }
 
-  private static OperationResult<HandoffResult> callFence(
-      PermittedWork work, Connection tx, Step step) throws Exception {
+  private static OperationResult<HandoffResult> callFence(RunningJob work, Connection tx, Step step)
+      throws Exception {
     return work.handOff(
         tx, (transaction, token) -> step.run(transaction), CancellationToken.none());
   }
 
   private static void assertViolation(
-      PermittedWork work, Connection tx, String operation, String sql) {
+      RunningJob work, Connection tx, String operation, String sql) {
     Step violate =
         t -> {
           execute(t, sql);

@@ -10,7 +10,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.util.Objects;
 import java.util.Set;
 import org.jooq.Configuration;

@@ -13,8 +13,8 @@ import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.fixture.RunningJob.Row;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WireProxy;
 import java.lang.reflect.Proxy;
@@ -47,7 +47,7 @@ class CancellationPointsTest extends HandoffFixture {
     DISPATCH,
     PERMIT;
 
-    void hold(CompetingTransaction competitor, PermittedWork work) throws SQLException {
+    void hold(CompetingTransaction competitor, RunningJob work) throws SQLException {
       switch (this) {
         case EPOCH -> competitor.holdEpoch();
         case SCOPE -> competitor.holdScope(work);

@@ -9,7 +9,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.ConnectionHandoffCallback;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;

@@ -9,7 +9,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DatabaseClock;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,7 +96,7 @@ class DriverModesTest extends HandoffFixture {
   private void assertEnds(CallerSession session, CallOutcome outcome, String operation)
       throws Exception {
     mark(session.connection(), operation);
-    outcome.produce(database, PermittedWork.create(database), session.connection(), operation);
+    outcome.produce(database, RunningJob.create(database), session.connection(), operation);
     assertThat(session.scopes()).as(operation).isEmpty();
     session.commit();
     assertThat(application.isMarked(operation)).as(operation).isTrue();

@@ -10,7 +10,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.store.WorkStore;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ class EpochRotationTest extends HandoffFixture {
     database.execute("TRUNCATE app.ledger");
     List<Background<Integer>> workers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      PermittedWork own = PermittedWork.create(database);
+      RunningJob own = RunningJob.create(database);
       workers.add(Background.start(() -> handOffUntilRefused(own)));
     }
     Waits.until(database, "SELECT count(*) >= 20 FROM app.ledger");
@@ -86,7 +86,7 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   /** Returns how many handoffs it has committed. */
-  private int handOffUntilRefused(PermittedWork own) throws Exception {
+  private int handOffUntilRefused(RunningJob own) throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       for (int count = 0; ; count++) {
         String operation = own.scopeId() + " " + count;

@@ -12,8 +12,8 @@ import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
 import dev.handofffence.fixture.RowLocks;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterAll;
@@ -30,7 +30,7 @@ public abstract class HandoffFixture {
   protected DurableDatabase database;
   protected ApplicationSchema application;
   RowLocks locks;
-  protected PermittedWork work;
+  protected RunningJob work;
   protected CallerSession caller;
 
   @BeforeAll
@@ -47,7 +47,7 @@ public abstract class HandoffFixture {
 
   @BeforeEach
   protected void openTransaction() throws SQLException {
-    work = PermittedWork.create(database);
+    work = RunningJob.create(database);
     caller = CallerSession.open(database);
     // An unexpected lock wait fails the test instead of hanging it.
     caller.execute("SET lock_timeout = '5min'");
@@ -62,8 +62,8 @@ public abstract class HandoffFixture {
 
   /** Stops the workers and deletes the dispatch rows, which the test may have corrupted. */
   void finishJobs() {
-    PermittedWork.finishAll(database);
-    database.unchecked("DELETE FROM durable.dispatch");
+    RunningJob.finishAll(database);
+    database.executeWithoutTriggers("DELETE FROM durable.dispatch");
   }
 
   /** Reconnects the caller through a proxy and starts a job whose queue allows that endpoint. */
@@ -71,7 +71,7 @@ public abstract class HandoffFixture {
     caller.close();
     caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
     String url = caller.connection().getMetaData().getURL();
-    work = PermittedWork.create(database, PermittedWork.queue(database).allowEndpoint(url).build());
+    work = RunningJob.create(database, RunningJob.queue(database).allowEndpoint(url).build());
   }
 
   /** Calls the job's fence in the caller's transaction. */
@@ -125,7 +125,7 @@ public abstract class HandoffFixture {
 
   /** Asserts that the job's rows, its scope and the epoch are locked. */
   protected void assertAllLocked() {
-    assertThat(locks.lockedRowsOf(work)).containsExactly(PermittedWork.Row.values());
+    assertThat(locks.lockedRowsOf(work)).containsExactly(RunningJob.Row.values());
     assertThat(locks.epochIsLocked()).isTrue();
     assertThat(locks.scopeIsLocked(work)).isTrue();
   }

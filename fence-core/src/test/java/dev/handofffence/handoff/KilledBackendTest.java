@@ -11,7 +11,7 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;

@@ -10,7 +10,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -34,7 +34,7 @@ class LostHandoffTest {
   private static PostgresServer server;
   private static DurableDatabase database;
 
-  private record Prepared(PermittedWork work, HandoffResult result, String transactionId) {
+  private record Prepared(RunningJob work, HandoffResult result, String transactionId) {
     void requireCommitted() {
       work.fence().requireCommitted(result);
     }
@@ -49,7 +49,7 @@ class LostHandoffTest {
 
   @AfterAll
   static void stopServer() {
-    PermittedWork.shutDown(database);
+    RunningJob.shutDown(database);
     server.close();
   }
 
@@ -58,9 +58,9 @@ class LostHandoffTest {
     int reusedIds = 0;
     flushOnlyAtCommit();
     WorkQueue queue = WorkQueue.of(database.runtime());
-    List<PermittedWork> jobs = new ArrayList<>();
+    List<RunningJob> jobs = new ArrayList<>();
     for (int i = 0; i < 2 * HANDOFFS * CRASHES; i++) {
-      jobs.add(PermittedWork.create(database, queue));
+      jobs.add(RunningJob.create(database, queue));
     }
     for (int crash = 0; crash < CRASHES; crash++) {
       List<Prepared> committed = handOff(take(jobs), true);
@@ -78,9 +78,9 @@ class LostHandoffTest {
     assertThat(reusedIds).as("lost ids with which strangers committed").isPositive();
   }
 
-  private static List<PermittedWork> take(List<PermittedWork> jobs) {
-    List<PermittedWork> next = jobs.subList(0, HANDOFFS);
-    List<PermittedWork> taken = List.copyOf(next);
+  private static List<RunningJob> take(List<RunningJob> jobs) {
+    List<RunningJob> next = jobs.subList(0, HANDOFFS);
+    List<RunningJob> taken = List.copyOf(next);
     next.clear();
     return taken;
   }
@@ -92,10 +92,9 @@ class LostHandoffTest {
   }
 
   /** Runs one handoff per job. Uncommitted transactions stay open. */
-  private static List<Prepared> handOff(List<PermittedWork> jobs, boolean commits)
-      throws Exception {
+  private static List<Prepared> handOff(List<RunningJob> jobs, boolean commits) throws Exception {
     List<Prepared> ids = new ArrayList<>();
-    for (PermittedWork work : jobs) {
+    for (RunningJob work : jobs) {
       CallerSession caller = CallerSession.open(database);
       HandoffResult result =
           work.handOff(

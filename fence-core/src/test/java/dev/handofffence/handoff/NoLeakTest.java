@@ -14,8 +14,8 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -156,7 +156,7 @@ class NoLeakTest extends HandoffFixture {
   @Test
   void logLine_isAFixedText() throws Exception {
 
-    work = PermittedWork.create(database, PermittedWork.queue(database).build());
+    work = RunningJob.create(database, RunningJob.queue(database).build());
     try (CapturedLog log = CapturedLog.start()) {
       for (int call = 0; call < 31; call++) {
         prepare(work.fence());

@@ -2,8 +2,8 @@ package dev.handofffence.handoff;
 
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.util.function.BiConsumer;
 
 /** Every cause of a refusal, in the order of protocol section 6. Each changes one condition. */
@@ -25,7 +25,7 @@ enum RefusalCause {
       Problem.SCOPE_NOT_FOUND,
       Stage.SCOPE,
       (database, work) ->
-          database.unchecked(
+          database.executeWithoutTriggers(
               "DELETE FROM durable.scope WHERE scope_id = '" + work.scopeId() + "'")),
   SCOPE_DISABLED(Problem.SCOPE_DISABLED, Stage.SCOPE, (database, work) -> work.disableScope()),
   WORK_NOT_FOUND(Problem.WORK_NOT_FOUND, Stage.WORK, (database, work) -> work.delete(Row.WORK)),
@@ -68,9 +68,9 @@ enum RefusalCause {
   private final Stage stage;
 
   @SuppressWarnings("ImmutableEnumChecker") // the lambdas are stateless
-  private final BiConsumer<DurableDatabase, PermittedWork> change;
+  private final BiConsumer<DurableDatabase, RunningJob> change;
 
-  RefusalCause(Problem problem, Stage stage, BiConsumer<DurableDatabase, PermittedWork> change) {
+  RefusalCause(Problem problem, Stage stage, BiConsumer<DurableDatabase, RunningJob> change) {
     this.problem = problem;
     this.stage = stage;
     this.change = change;
@@ -85,7 +85,7 @@ enum RefusalCause {
   }
 
   /** Applies the change as the superuser, bypassing triggers and foreign keys. */
-  void apply(DurableDatabase database, PermittedWork work) {
+  void apply(DurableDatabase database, RunningJob work) {
     change.accept(database, work);
   }
 
@@ -105,19 +105,19 @@ enum RefusalCause {
             .formatted(database.storeId(), database.epoch()));
   }
 
-  private static BiConsumer<DurableDatabase, PermittedWork> store(String assignments) {
+  private static BiConsumer<DurableDatabase, RunningJob> store(String assignments) {
     return (database, work) -> database.execute("UPDATE durable.store SET " + assignments);
   }
 
-  private static BiConsumer<DurableDatabase, PermittedWork> dispatch(String assignments) {
+  private static BiConsumer<DurableDatabase, RunningJob> dispatch(String assignments) {
     return row(Row.DISPATCH, assignments);
   }
 
-  private static BiConsumer<DurableDatabase, PermittedWork> permit(String state) {
+  private static BiConsumer<DurableDatabase, RunningJob> permit(String state) {
     return row(Row.PERMIT, "state = '" + state + "', settled_at = clock_timestamp()");
   }
 
-  private static BiConsumer<DurableDatabase, PermittedWork> row(Row row, String assignments) {
+  private static BiConsumer<DurableDatabase, RunningJob> row(Row row, String assignments) {
     return (database, work) -> work.update(row, assignments);
   }
 }

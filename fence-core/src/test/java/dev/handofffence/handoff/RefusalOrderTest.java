@@ -8,8 +8,8 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.util.EnumSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -56,7 +56,7 @@ class RefusalOrderTest extends HandoffFixture {
   void rowThatMayBeSeenButNotLocked_isAnInconsistentSchemaAndNotAnAbsentRow(Row row)
       throws Exception {
     try (DurableDatabase damaged = DurableDatabase.create()) {
-      PermittedWork hidden = PermittedWork.create(damaged);
+      RunningJob hidden = RunningJob.create(damaged);
       damaged.execute(
           "DROP POLICY scope_isolation ON %1$s; CREATE POLICY seen ON %1$s FOR SELECT USING (true)"
               .formatted(row.table()));
@@ -74,7 +74,7 @@ class RefusalOrderTest extends HandoffFixture {
   }
 
   private void assertFirstWins(RefusalCause first, RefusalCause later) throws Exception {
-    PermittedWork wrongTwice = PermittedWork.create(database);
+    RunningJob wrongTwice = RunningJob.create(database);
     later.apply(database, wrongTwice);
     first.apply(database, wrongTwice);
     work = wrongTwice;

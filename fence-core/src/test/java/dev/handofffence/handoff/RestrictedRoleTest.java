@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,7 +41,7 @@ class RestrictedRoleTest extends HandoffFixture {
 
   @Test
   void callback_seesAndChangesItsOwnScopeOnly() throws Exception {
-    PermittedWork others = PermittedWork.create(database);
+    RunningJob others = RunningJob.create(database);
     work.handOff(
         caller.connection(),
         (tx, token) -> {
@@ -78,7 +78,7 @@ class RestrictedRoleTest extends HandoffFixture {
     return true;
   }
 
-  private int changeDispatchOf(PermittedWork target) throws SQLException {
+  private int changeDispatchOf(RunningJob target) throws SQLException {
     try (var statement = caller.connection().createStatement()) {
       return statement.executeUpdate(
           "UPDATE durable.dispatch SET due_at = due_at WHERE " + target.key());

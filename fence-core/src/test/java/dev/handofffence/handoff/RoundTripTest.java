@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import dev.handofffence.testing.WireCount;
 import dev.handofffence.testing.WireProxy;
 import java.util.ArrayList;

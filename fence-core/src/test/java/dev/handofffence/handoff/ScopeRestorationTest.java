@@ -6,7 +6,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -68,7 +68,7 @@ class ScopeRestorationTest extends HandoffFixture {
         try (CallerSession pooled = CallerSession.open(pool)) {
           assertThat(pooled.scopes()).isEmpty();
           outcome.produce(
-              database, PermittedWork.create(database), pooled.connection(), outcome + " " + use);
+              database, RunningJob.create(database), pooled.connection(), outcome + " " + use);
           assertThat(pooled.scopes()).isEmpty();
           pooled.commit();
           backends.add(pooled.backend());
@@ -107,7 +107,7 @@ class ScopeRestorationTest extends HandoffFixture {
       caller.commit();
       outcome.produce(
           database,
-          PermittedWork.create(database),
+          RunningJob.create(database),
           caller.connection(),
           "rollback " + prior + " " + outcome);
       caller.connection().rollback();

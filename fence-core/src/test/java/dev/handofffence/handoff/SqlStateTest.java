@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumSet;

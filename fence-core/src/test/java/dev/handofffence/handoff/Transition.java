@@ -3,7 +3,7 @@ package dev.handofffence.handoff;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.sql.SQLException;
 
 /** Transitions that revoke a claim, in plain SQL with the protocol's lock order and roles. */
@@ -69,7 +69,7 @@ enum Transition {
   }
 
   /** Performs the transition without committing. */
-  void perform(CallerSession session, PermittedWork work) throws SQLException {
+  void perform(CallerSession session, RunningJob work) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '"
             + work.scopes()

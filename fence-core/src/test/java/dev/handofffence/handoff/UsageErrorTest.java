@@ -14,7 +14,7 @@ import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork.Row;
+import dev.handofffence.fixture.RunningJob.Row;
 import dev.handofffence.testing.WireProxy;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -198,7 +198,7 @@ class UsageErrorTest extends HandoffFixture {
       for (String table :
           List.of("epoch", "store", "contract", "scope", "work", "dispatch", "permit")) {
         String rows = database.queryValue("SELECT json_agg(t) FROM durable." + table + " t");
-        copy.unchecked(
+        copy.executeWithoutTriggers(
             ("DELETE FROM durable.%1$s; INSERT INTO durable.%1$s OVERRIDING SYSTEM VALUE"
                     + " SELECT * FROM json_populate_recordset(NULL::durable.%1$s, $$%2$s$$)")
                 .formatted(table, rows));

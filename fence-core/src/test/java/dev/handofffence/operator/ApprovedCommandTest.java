@@ -25,7 +25,7 @@ class ApprovedCommandTest {
 
   private final Billing billing = new Billing(store);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.MUCH_LATER);
+      Store.definition(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
   @Test
   void bulkRetry_skipsScheduledJobs() {

@@ -1,7 +1,7 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,7 +15,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CancelTest {
 
   private static final WorkContract<String, String> KEYED =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   private static OperatorFixture fixture;
 
@@ -65,12 +65,12 @@ class CancelTest {
     "SUSPENDED_FOR_CONTRACT, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
   })
   void cancel_isImmediateUnlessAnEffectIsPossible(
-      At at, ProviderSafety safety, String state, String history) {
-    UUID work = fixture.workAt(at, scope, safety);
+      Stage stage, ProviderSafety safety, String state, String history) {
+    UUID work = fixture.jobAt(stage, scope, safety);
     boolean isCanceled = state.equals("canceled");
     long revision = fixture.revision(scope, work);
 
-    assertDone(fixture.cancel(scope, work));
+    assertChangedOne(fixture.cancel(scope, work));
 
     assertThat(fixture.revision(scope, work)).isEqualTo(revision + 1);
     assertThat(fixture.store.state(work)).isEqualTo(state);
@@ -86,13 +86,13 @@ class CancelTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void cancel_refusesFinishedJobs(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
-    String before = fixture.store.everythingOf(work);
+  void cancel_refusesFinishedJobs(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
+    String before = fixture.store.snapshotOf(work);
 
     assertRefused(fixture.cancel(scope, work), Problem.WORK_TERMINAL);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @Test
@@ -110,7 +110,7 @@ class CancelTest {
   void cancel_signalsTheRunningExecutorAndPreventsRetries() throws Exception {
     WorkContract<String, String> definition =
         WorkContract.of("notes.slow", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
-            .retryPolicy(Store.MUCH_LATER)
+            .retryPolicy(Store.LONG_BACKOFF)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(10));
     CountDownLatch running = new CountDownLatch(1);
@@ -161,7 +161,7 @@ class CancelTest {
       DSLContext transaction = DSL.using(application.connection(), SQLDialect.POSTGRES);
 
       WorkQueue queue = fixture.store.queue().scope(scope).in(transaction.configuration());
-      var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+      var contract = OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
       assertThat(queue.cancel(contract, work.toString()).orElseThrow().state())
           .isEqualTo(WorkState.CANCELED);
@@ -191,7 +191,7 @@ class CancelTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession holder = CallerSession.open(fixture.store.database);
         CallerSession application = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.show(scope));
+      holder.execute(fixture.setScopeSql(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       application.execute("SET LOCAL lock_timeout = '100ms'");
 

@@ -1,9 +1,9 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,7 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,14 +49,14 @@ class CommandIdentityTest {
 
   @Test
   void commandOnAnotherIsolationLevel_isRefused() throws SQLException {
-    UUID work = fixture.workAt(At.READY, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.READY, scope, ProviderSafety.IDEMPOTENT);
 
     try (HikariDataSource repeatable = new HikariDataSource()) {
       repeatable.setDataSource(fixture.store.database.operator());
       repeatable.setTransactionIsolation("TRANSACTION_REPEATABLE_READ");
       WorkOperator operator = WorkOperator.of(repeatable);
 
-      assertThatThrownBy(() -> operator.cancel(about(scope, work), TICKET))
+      assertThatThrownBy(() -> operator.cancel(jobFilter(scope, work), TICKET))
           .isInstanceOfSatisfying(
               FenceException.class,
               e -> assertThat(e.problem()).isEqualTo(Problem.TRANSACTION_REQUIRED));
@@ -67,14 +67,16 @@ class CommandIdentityTest {
   @Test
   void repeatedCommand_returnsTheFirstResult() {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     AuditInfo audit = TICKET.commandId("INC-1");
-    assertDone(fixture.operator().resolve(about(scope, work), Evidence.notApplied(), audit));
-    String before = fixture.store.everythingOf(work);
+    assertChangedOne(
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.notApplied(), audit));
+    String before = fixture.store.snapshotOf(work);
 
-    assertDone(fixture.operator().resolve(about(scope, work), Evidence.notApplied(), audit));
+    assertChangedOne(
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.notApplied(), audit));
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   static Stream<AuditInfo> otherContents() {
@@ -86,24 +88,24 @@ class CommandIdentityTest {
   @MethodSource("otherContents")
   void sameIdWithOtherContent_isAConflict(AuditInfo other) {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(fixture.operator().cancel(about(scope, work), TICKET.commandId("INC-2")));
-    String before = fixture.store.everythingOf(work);
+    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), TICKET.commandId("INC-2")));
+    String before = fixture.store.snapshotOf(work);
 
     assertRefused(
-        fixture.operator().cancel(about(scope, work), other.commandId("INC-2")),
+        fixture.operator().cancel(jobFilter(scope, work), other.commandId("INC-2")),
         Problem.IDEMPOTENCY_CONFLICT);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @Test
   void sameIdForAnotherKindOrEvidence_isAConflict() {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkFilter only = about(scope, work);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkFilter only = jobFilter(scope, work);
     AuditInfo audit = TICKET.commandId("INC-3");
     WorkOperator operator = fixture.operator();
-    assertDone(operator.resolve(only, Evidence.notApplied(), audit));
+    assertChangedOne(operator.resolve(only, Evidence.notApplied(), audit));
 
     assertThat(
             List.of(
@@ -121,32 +123,33 @@ class CommandIdentityTest {
 
     for (String each : List.of(scope, Store.newScope())) {
       UUID work = fixture.ready(each, ProviderSafety.PROVIDER_KEYED);
-      assertDone(fixture.operator().cancel(about(each, work), audit));
+      assertChangedOne(fixture.operator().cancel(jobFilter(each, work), audit));
       assertThat(fixture.store.state(work)).isEqualTo("canceled");
     }
   }
 
   @Test
   void staleRevision_isRefused() {
-    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    WorkFilter stale = about(scope, work).withRevision(fixture.revision(scope, work));
-    assertDone(fixture.resolve(scope, work, Evidence.notApplied()));
-    String before = fixture.store.everythingOf(work);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    WorkFilter stale = jobFilter(scope, work).withRevision(fixture.revision(scope, work));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
+    String before = fixture.store.snapshotOf(work);
 
     assertRefused(fixture.operator().retry(stale, TICKET), Problem.REVISION_CONFLICT);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @Test
   void refusedCommand_mayBeRepeatedWithItsId() {
-    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     AuditInfo audit = TICKET.commandId("INC-5");
     assertRefused(
-        fixture.operator().resolve(about(scope, work), Evidence.applied(null), audit),
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.applied(null), audit),
         Problem.RESULT_INVALID);
 
-    assertDone(fixture.operator().resolve(about(scope, work), Evidence.applied("x"), audit));
+    assertChangedOne(
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.applied("x"), audit));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
@@ -157,17 +160,18 @@ class CommandIdentityTest {
     AuditInfo audit = TICKET.commandId("INC-6");
     List<CompletableFuture<CommandResult>> racers = new ArrayList<>();
     try (CallerSession holder = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.show(scope));
+      holder.execute(fixture.setScopeSql(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       for (int i = 0; i < 4; i++) {
-        racers.add(Background.supply(() -> fixture.operator().cancel(about(scope, work), audit)));
+        racers.add(
+            Background.supply(() -> fixture.operator().cancel(jobFilter(scope, work), audit)));
       }
       Waits.untilWaiting(fixture.store.database, 2);
       holder.commit();
     }
 
     for (CompletableFuture<CommandResult> racer : racers) {
-      assertDone(racer.get(300, TimeUnit.SECONDS));
+      assertChangedOne(racer.get(300, TimeUnit.SECONDS));
     }
 
     assertThat(fixture.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");
@@ -179,13 +183,13 @@ class CommandIdentityTest {
     UUID two = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo audit = TICKET.commandId("INC-7");
     try (CallerSession holder = CallerSession.open(fixture.store.database)) {
-      holder.execute(fixture.show(scope));
+      holder.execute(fixture.setScopeSql(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + one + "' FOR NO KEY UPDATE");
       CompletableFuture<CommandResult> first =
-          Background.supply(() -> fixture.operator().cancel(about(scope, one), audit));
+          Background.supply(() -> fixture.operator().cancel(jobFilter(scope, one), audit));
       Waits.untilBlockedBy(fixture.store.database, holder.backend());
 
-      assertDone(fixture.operator().cancel(about(scope, two), audit));
+      assertChangedOne(fixture.operator().cancel(jobFilter(scope, two), audit));
       holder.commit();
 
       assertThat(first.get(300, TimeUnit.SECONDS)).hasToString("2 changed");

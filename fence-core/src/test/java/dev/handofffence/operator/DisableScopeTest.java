@@ -1,7 +1,7 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -11,7 +11,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
@@ -49,8 +49,9 @@ class DisableScopeTest {
     "FAILED, 0, failed, no_effect",
     "CANCELED, 0, canceled, null",
   })
-  void disable_suspendsWhatIsReadyOrLeased(At at, long suspended, String state, String permits) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void disable_suspendsWhatIsReadyOrLeased(
+      Stage stage, long suspended, String state, String permits) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
     long revision = fixture.revision(scope, work);
 
     assertThat(fixture.operator().disableScope(scope, BANKRUPT)).isEqualTo(suspended);
@@ -79,7 +80,7 @@ class DisableScopeTest {
             () ->
                 fixture.store.enqueue(
                     scope,
-                    OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER),
+                    OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF),
                     UnaryOperator.identity()))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR107");
@@ -116,7 +117,7 @@ class DisableScopeTest {
   void tenThousandJobs_areSuspendedInOneTransaction() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
+            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
         .in(scope)
         .write(10_000);
 

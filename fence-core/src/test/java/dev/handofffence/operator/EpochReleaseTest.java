@@ -1,9 +1,9 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,7 +15,7 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,26 +39,26 @@ class EpochReleaseTest {
   @Test
   void workOfTheOldEpoch_countsAsSuspendedAndRunsAfterItsRelease() {
     UUID work = fixture.ready(scope, ProviderSafety.MANUAL_RESOLUTION);
-    String before = fixture.store.everythingOf(work);
+    String before = fixture.store.snapshotOf(work);
     fixture.store.rotateEpoch();
     assertThat(fixture.store.state(work)).isEqualTo("suspended/epoch_changed");
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
 
-    assertDone(release(false));
+    assertChangedOne(release(false));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.store.history(work)).isEqualTo("enqueued release:ready");
-    fixture.takeTo(At.SUCCEEDED, scope, work);
+    fixture.advanceTo(Stage.SUCCEEDED, scope, work);
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   void release_keepsTheDueTime() {
-    UUID work = fixture.workAt(At.READY_AMBIGUOUS, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, ProviderSafety.IDEMPOTENT);
     String due = fixture.store.dispatch(work, "due_at");
     fixture.store.rotateEpoch();
 
-    assertDone(release(true));
+    assertChangedOne(release(true));
 
     assertThat(fixture.store.dispatch(work, "due_at")).isEqualTo(due);
   }
@@ -76,8 +76,8 @@ class EpochReleaseTest {
     UUID two = fixture.ready(scope, safety);
     fixture.store.rotateEpoch();
 
-    assertDone(fixture.release(scope, one));
-    assertDone(release(true));
+    assertChangedOne(fixture.release(scope, one));
+    assertChangedOne(release(true));
 
     for (UUID work : List.of(one, two)) {
       assertThat(fixture.store.state(work)).isEqualTo(state);
@@ -92,7 +92,7 @@ class EpochReleaseTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     fixture.store.rotateEpoch();
 
-    assertDone(fixture.cancel(scope, work));
+    assertChangedOne(fixture.cancel(scope, work));
 
     assertThat(fixture.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
     assertThat(fixture.store.isCancelRequested(work)).isTrue();
@@ -103,7 +103,7 @@ class EpochReleaseTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     fixture.store.rotateEpoch();
 
-    assertDone(fixture.resolve(scope, work, Evidence.applied(null)));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.applied(null)));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(fixture.store.permits(work)).isEqualTo("applied");
@@ -114,12 +114,12 @@ class EpochReleaseTest {
   /** The job may have been retried successfully after the backup. */
   @Test
   void workThatEndedBeforeTheRotation_runsAgainOnlyWhereThatIsSafe() {
-    UUID safe = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    UUID strict = fixture.workAt(At.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID safe = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
 
-    assertDone(fixture.retry(scope, safe));
-    assertDone(fixture.retry(scope, strict));
+    assertChangedOne(fixture.retry(scope, safe));
+    assertChangedOne(fixture.retry(scope, strict));
 
     assertThat(fixture.store.state(safe)).isEqualTo("ready");
     assertThat(fixture.store.state(strict)).isEqualTo("suspended/reconciliation_required");
@@ -128,11 +128,11 @@ class EpochReleaseTest {
   /** The old server's clock was ahead, so the job appears to finish after the rotation. */
   @Test
   void clockOfTheRestoredServer_doesNotDecideWhatIsSafe() {
-    UUID strict = fixture.workAt(At.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
     fixture.store.change("work", strict, "finished_at = clock_timestamp() + interval '8 hours'");
     fixture.store.rotateEpoch();
 
-    assertDone(fixture.retry(scope, strict));
+    assertChangedOne(fixture.retry(scope, strict));
 
     assertThat(fixture.store.state(strict)).isEqualTo("suspended/manual_resolution");
   }
@@ -140,11 +140,11 @@ class EpochReleaseTest {
   @Test
   void suspendedWork_keepsItsReasonAndBelongsToTheNewEpoch() {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
     assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
 
-    assertDone(release(false));
+    assertChangedOne(release(false));
     assertThat(release(false)).hasToString("0 changed");
 
     assertThat(fixture.store.state(work)).isEqualTo("suspended/reconciliation_required");
@@ -175,7 +175,7 @@ class EpochReleaseTest {
   void release_worksInBatchesThatCanBeRepeated() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SOON))
+            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF))
         .in(scope)
         .write(1_100);
     UUID other = fixture.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);
@@ -199,7 +199,7 @@ class EpochReleaseTest {
         .hasToString("1100 changed");
     UUID work = fixture.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId();
     assertRefused(
-        fixture.operator().releaseAfterRotation(about(scope, work), first),
+        fixture.operator().releaseAfterRotation(jobFilter(scope, work), first),
         Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -43,8 +43,8 @@ class HistoryTest {
     "FAILED,                 enqueued claimed no_effect:refused failed:refused",
     "CANCELED,               enqueued cancel:canceled canceled:cancel"
   })
-  void everyChange_isRecordedOnce(At at, String history) {
-    UUID work = fixture.workAt(at, scope, KEYED);
+  void everyChange_isRecordedOnce(Stage stage, String history) {
+    UUID work = fixture.jobAt(stage, scope, KEYED);
 
     assertThat(fixture.store.history(work)).isEqualTo(history);
     assertThat(events(work))
@@ -54,8 +54,8 @@ class HistoryTest {
 
   @Test
   void entries_haveTheGenerationOfTheirClaim() {
-    UUID work = fixture.workAt(At.READY_AMBIGUOUS, scope, KEYED);
-    fixture.takeTo(At.SUCCEEDED, scope, work);
+    UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, KEYED);
+    fixture.advanceTo(Stage.SUCCEEDED, scope, work);
 
     assertThat(fixture.find(scope, work).orElseThrow().history())
         .extracting(entry -> entry.event() + " " + entry.leaseGeneration())
@@ -71,8 +71,8 @@ class HistoryTest {
 
   @Test
   void longHistory_hasItsLastHundredEntries() {
-    UUID work = fixture.workAt(At.LEASED_AMBIGUOUS, scope, KEYED);
-    fixture.store.database.unchecked(
+    UUID work = fixture.jobAt(Stage.LEASED_AMBIGUOUS, scope, KEYED);
+    fixture.store.database.executeWithoutTriggers(
         """
         INSERT INTO durable.work_event (recorded_at, scope_key, lease_generation, work_id, event)
             SELECT recorded_at + interval '1 day' * n, scope_key, 2, work_id, 'late_outcome'

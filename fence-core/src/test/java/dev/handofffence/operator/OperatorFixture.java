@@ -1,8 +1,8 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
@@ -21,7 +21,7 @@ public class OperatorFixture implements AutoCloseable {
 
   public final Store store = new Store();
 
-  public enum At {
+  public enum Stage {
     READY,
     /** Waiting for a retry after an ambiguous attempt. */
     READY_AMBIGUOUS,
@@ -43,7 +43,7 @@ public class OperatorFixture implements AutoCloseable {
   }
 
   /** Returns SQL that makes a scope visible to the current transaction. */
-  public String show(String scope) {
+  public String setScopeSql(String scope) {
     return "SELECT set_config('durable.scopes', '{" + scopeKey(scope) + "}', true)";
   }
 
@@ -52,7 +52,7 @@ public class OperatorFixture implements AutoCloseable {
   }
 
   public Optional<WorkDetails> find(String scope, UUID work) {
-    return operator().list(about(scope, work), 1).stream().findAny().map(operator()::details);
+    return operator().list(jobFilter(scope, work), 1).stream().findAny().map(operator()::details);
   }
 
   public long revision(String scope, UUID work) {
@@ -60,32 +60,32 @@ public class OperatorFixture implements AutoCloseable {
   }
 
   public CommandResult cancel(String scope, UUID work) {
-    return operator().cancel(about(scope, work), TICKET);
+    return operator().cancel(jobFilter(scope, work), TICKET);
   }
 
   public CommandResult retry(String scope, UUID work) {
-    return operator().retry(about(scope, work), TICKET);
+    return operator().retry(jobFilter(scope, work), TICKET);
   }
 
   public CommandResult release(String scope, UUID work) {
-    return operator().releaseAfterRestore(about(scope, work), TICKET);
+    return operator().releaseAfterRestore(jobFilter(scope, work), TICKET);
   }
 
   public CommandResult resolve(String scope, UUID work, Evidence<?> evidence) {
-    return operator().resolve(about(scope, work), evidence, TICKET);
+    return operator().resolve(jobFilter(scope, work), evidence, TICKET);
   }
 
   /** Inserts a ready job with a one-hour retry delay. */
   public UUID ready(String scope, ProviderSafety safety) {
-    return store.write(scope, definition(safety, Store.MUCH_LATER));
+    return store.write(scope, definition(safety, Store.LONG_BACKOFF));
   }
 
-  public UUID workAt(At at, String scope, ProviderSafety safety) {
-    return takeTo(at, scope, ready(scope, safety));
+  public UUID jobAt(Stage stage, String scope, ProviderSafety safety) {
+    return advanceTo(stage, scope, ready(scope, safety));
   }
 
-  public UUID takeTo(At at, String scope, UUID work) {
-    switch (at) {
+  public UUID advanceTo(Stage stage, String scope, UUID work) {
+    switch (stage) {
       case READY -> {}
       case LEASED -> store.lease(scope, work, UUID.randomUUID());
       case READY_AMBIGUOUS, SUSPENDED_AMBIGUOUS ->
@@ -100,7 +100,7 @@ public class OperatorFixture implements AutoCloseable {
       }
       case SUCCEEDED -> attempt(scope, work, String.class, WorkExit.succeeded("x"));
       case FAILED -> attempt(scope, work, String.class, WorkExit.failedWithoutEffect("refused"));
-      case CANCELED -> assertDone(cancel(scope, work));
+      case CANCELED -> assertChangedOne(cancel(scope, work));
     }
     return work;
   }
@@ -117,18 +117,18 @@ public class OperatorFixture implements AutoCloseable {
 
   /** Runs one attempt of a job. All other jobs are postponed while the worker runs. */
   private <P> void attempt(String scope, UUID work, Class<P> payloadType, WorkExit<String> exit) {
-    WorkView job = operator().list(about(scope, work), 1).get(0);
+    WorkView job = operator().list(jobFilter(scope, work), 1).get(0);
     WorkContract<P, String> contract =
         WorkContract.of(job.contractName(), payloadType, String.class, job.providerSafety())
             .version(job.contractVersion());
     String shiftOthers =
         "UPDATE durable.dispatch SET due_at = due_at + interval '%d hours' WHERE work_id <> '%s'";
     store.makeDue(work);
-    store.database.unchecked(shiftOthers.formatted(24, work));
+    store.database.executeWithoutTriggers(shiftOthers.formatted(24, work));
     store
         .builder()
         .register(Body.executor(contract, context -> exit))
         .runOnce(1, Duration.ofMinutes(5));
-    store.database.unchecked(shiftOthers.formatted(-24, work));
+    store.database.executeWithoutTriggers(shiftOthers.formatted(-24, work));
   }
 }

@@ -1,7 +1,7 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,10 +10,10 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
-import dev.handofffence.fixture.Attempt;
+import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,7 +39,7 @@ class OperatorQueriesTest {
     List<UUID> enqueued = new ArrayList<>();
     for (int i = 0; i < 7; i++) {
       enqueued.add(0, fixture.ready(scope, ProviderSafety.PROVIDER_KEYED));
-      fixture.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
+      fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     }
     fixture.ready(Store.newScope(), ProviderSafety.PROVIDER_KEYED);
     WorkFilter ready = ofScope().withState(WorkState.READY);
@@ -52,10 +52,10 @@ class OperatorQueriesTest {
   @Test
   void list_filtersByStateReasonAndContract() {
     UUID ready = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    UUID leased = fixture.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID manual = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    UUID contract = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    UUID done = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
+    UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID contract = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID done = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = ofScope();
 
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, contract, done);
@@ -71,14 +71,14 @@ class OperatorQueriesTest {
 
   @Test
   void workOfAnOlderEpoch_isListedAsSuspended() {
-    UUID leased = fixture.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
+    UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
     WorkFilter suspended = ofScope().withState(WorkState.SUSPENDED);
     assertThat(ids(suspended)).containsExactly(leased);
 
     fixture.store.rotateEpoch();
     UUID ready = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
-    UUID manual = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     fixture.store.rotateEpoch();
     UUID fresh = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
 
@@ -91,12 +91,12 @@ class OperatorQueriesTest {
   /** A list examines 2,000 jobs per 100 scopes; a command examines all. */
   @Test
   void scanLimit_appliesToListsButNotToCommands() {
-    fixture.workAt(At.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
-    UUID first = fixture.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
+    fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
+    UUID first = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> definition =
-        OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER);
+        OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF);
     WorkRows.of(fixture.store.database, definition).in(scope).write(2_500);
-    fixture.store.database.unchecked(
+    fixture.store.database.executeWithoutTriggers(
         "UPDATE durable.work w SET final_state = 'failed', finished_at = now(), revision = 2"
             + " FROM durable.dispatch d WHERE d.work_id = w.work_id;"
             + " DELETE FROM durable.dispatch");
@@ -104,14 +104,14 @@ class OperatorQueriesTest {
 
     assertThat(ids(canceled)).isEmpty();
     assertThat(ids(canceled.withScope(scope))).containsExactly(first);
-    assertDone(fixture.operator().retry(canceled, TICKET));
+    assertChangedOne(fixture.operator().retry(canceled, TICKET));
 
     assertThat(fixture.store.state(first)).isEqualTo("ready");
   }
 
   @Test
   void work_isFoundWithItsPermitsAndHistory() {
-    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     WorkDetails details = fixture.find(scope, work).orElseThrow();
 
@@ -133,7 +133,7 @@ class OperatorQueriesTest {
   void scopes_areListedAcrossPages() {
     WorkRows.of(
             fixture.store.database,
-            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.MUCH_LATER))
+            OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF))
         .inScopes("'tenant-' || (1000 + n)")
         .write(1_001);
 
@@ -151,10 +151,10 @@ class OperatorQueriesTest {
   void scopes_areListedByTheOperatorAlone() {
     String list = "SELECT * FROM durable.all_scopes";
 
-    assertThat(Attempt.of(fixture.store.database.operator(), list)).isEqualTo(Attempt.OK);
-    assertThat(Attempt.of(fixture.store.database.runtime(), list)).isEqualTo("42501");
-    assertThat(Attempt.of(fixture.store.database.dispatcher(), list)).isEqualTo("42501");
-    assertThat(Attempt.of(fixture.store.database.retention(), list)).isEqualTo("42501");
+    assertThat(SqlProbe.of(fixture.store.database.operator(), list)).isEqualTo(SqlProbe.OK);
+    assertThat(SqlProbe.of(fixture.store.database.runtime(), list)).isEqualTo("42501");
+    assertThat(SqlProbe.of(fixture.store.database.dispatcher(), list)).isEqualTo("42501");
+    assertThat(SqlProbe.of(fixture.store.database.retention(), list)).isEqualTo("42501");
   }
 
   @Test

@@ -1,8 +1,8 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
@@ -10,7 +10,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,24 +41,24 @@ class RetryTest {
 
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "CANCELED"})
-  void workThatEndedWithoutEffect_runsAgain(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.MANUAL_RESOLUTION);
+  void workThatEndedWithoutEffect_runsAgain(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.MANUAL_RESOLUTION);
     long revision = fixture.revision(scope, work);
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.revision(scope, work)).isEqualTo(revision + 1);
-    fixture.takeTo(At.SUCCEEDED, scope, work);
+    fixture.advanceTo(Stage.SUCCEEDED, scope, work);
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   void retry_keepsTheFinalStateInTheHistory() {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
     String before = fixture.store.history(work);
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.history(work)).isEqualTo(before + " retry:ready");
   }
@@ -67,22 +67,22 @@ class RetryTest {
   void workThatEnded_keepsItsDeadline() {
     UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     fixture.store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '1 hour'");
-    assertDone(fixture.cancel(scope, work));
+    assertChangedOne(fixture.cancel(scope, work));
     fixture.store.change("work", work, "deadline_at = deadline_at - interval '1 hour'");
 
     assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
 
     fixture.store.change("work", work, "deadline_at = deadline_at + interval '1 hour'");
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
     assertThat(fixture.store.dispatch(work, "deadline_at > clock_timestamp()")).isEqualTo("t");
   }
 
   @Test
   void readyWork_runsNow() {
-    UUID work = fixture.workAt(At.READY_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
     assertThat(fixture.store.dispatch(work, "due_at > clock_timestamp()")).isEqualTo("t");
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.dispatch(work, "due_at <= clock_timestamp()")).isEqualTo("t");
     assertThat(fixture.store.dispatch(work, "ambiguous")).isEqualTo("t");
@@ -96,32 +96,32 @@ class RetryTest {
             OperatorFixture.definition(
                 ProviderSafety.PROVIDER_KEYED,
                 RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1))));
-    fixture.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
+    fixture.advanceTo(Stage.SUSPENDED_AMBIGUOUS, scope, work);
     assertThat(fixture.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
-    fixture.takeTo(At.SUCCEEDED, scope, work);
+    fixture.advanceTo(Stage.SUCCEEDED, scope, work);
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(fixture.store.permits(work)).isEqualTo("unresolved applied");
   }
 
   @ParameterizedTest
   @EnumSource(names = {"LEASED", "SUCCEEDED"})
-  void workThatRunsOrSucceeded_isLeftAlone(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.IDEMPOTENT);
-    String before = fixture.store.everythingOf(work);
+  void workThatRunsOrSucceeded_isLeftAlone(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
+    String before = fixture.store.snapshotOf(work);
 
     assertRefused(
         fixture.retry(scope, work),
-        at == At.LEASED ? Problem.TRANSITION_REJECTED : Problem.WORK_TERMINAL);
+        stage == Stage.LEASED ? Problem.TRANSITION_REJECTED : Problem.WORK_TERMINAL);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @Test
   void failedJobOfADisabledScope_isRefused() {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
     fixture.operator().disableScope(scope, TICKET);
 
     assertRefused(fixture.retry(scope, work), Problem.SCOPE_DISABLED);
@@ -132,10 +132,10 @@ class RetryTest {
   @Test
   void allThatFailed_runAgainOnce() {
     List<UUID> failed =
-        Stream.generate(() -> fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT))
+        Stream.generate(() -> fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT))
             .limit(5)
             .toList();
-    UUID canceled = fixture.workAt(At.CANCELED, scope, ProviderSafety.IDEMPOTENT);
+    UUID canceled = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter allFailed = ofScope().withState(WorkState.FAILED);
     AuditInfo audit = TICKET.commandId("INC-1");
 
@@ -151,9 +151,9 @@ class RetryTest {
   @Test
   void bulkRetry_skipsIneligibleJobs() {
     UUID ready = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
-    UUID leased = fixture.workAt(At.LEASED, scope, ProviderSafety.IDEMPOTENT);
+    UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.IDEMPOTENT);
     UUID ambiguousJob =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     CommandResult result = fixture.operator().retry(ofScope(), TICKET);
 

@@ -159,7 +159,7 @@ class StatisticsTest {
   }
 
   private static WorkContract<String, String> newContract() {
-    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+    return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
   }
 
   private void run(int jobs, WorkExit<String> exit) {

@@ -1,13 +1,13 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -37,20 +37,20 @@ class WakeByCommandTest {
 
   @Test
   void retry_notifies() throws SQLException {
-    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     idleWorker();
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void release_notifies() throws SQLException {
-    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     idleWorker();
 
-    assertDone(fixture.release(scope, work));
+    assertChangedOne(fixture.release(scope, work));
 
     assertThat(notifications()).isEqualTo(1);
   }
@@ -58,10 +58,10 @@ class WakeByCommandTest {
   @Test
   void proofThatNothingWasSent_notifies() throws SQLException {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     idleWorker();
 
-    assertDone(fixture.resolve(scope, work, Evidence.notApplied()));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(notifications()).isEqualTo(1);
@@ -73,16 +73,17 @@ class WakeByCommandTest {
     fixture.store.rotateEpoch();
     idleWorker();
 
-    assertDone(fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
+    assertChangedOne(
+        fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
 
     assertThat(notifications()).isEqualTo(1);
   }
 
   @Test
   void commandWithoutAnIdleWorker_doesNotNotify() throws SQLException {
-    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
 
-    assertDone(fixture.release(scope, work));
+    assertChangedOne(fixture.release(scope, work));
 
     assertThat(notifications()).isZero();
   }

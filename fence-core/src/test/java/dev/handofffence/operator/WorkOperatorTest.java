@@ -376,7 +376,7 @@ class WorkOperatorTest {
   }
 
   private static WorkContract<String, String> contract(ProviderSafety safety) {
-    return Store.definition(safety, Store.MUCH_LATER);
+    return Store.definition(safety, Store.LONG_BACKOFF);
   }
 
   private UUID enqueue(WorkContract<String, String> contract, String tenant, String key) {

@@ -39,7 +39,7 @@ class ScheduleClusterTest {
     private Node() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-      ChildJvm.endWithParent(() -> {});
+      ChildJvm.exitWithParent(() -> {});
       DataSource pool = pool(arguments[0], DurableDatabase.RUNTIME);
       DSLContext provider = DSL.using(pool, SQLDialect.POSTGRES);
       Worker.Builder worker =

@@ -225,7 +225,7 @@ class ScheduleTest {
     store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
     queue.schedule(daily("new").catchUp(CatchUp.ALL));
     run();
-    store.database.unchecked(
+    store.database.executeWithoutTriggers(
         "TRUNCATE durable.schedule, durable.work, durable.permit, durable.handoff;"
             + " INSERT INTO durable.schedule TABLE public.backup");
     if (rotate) {

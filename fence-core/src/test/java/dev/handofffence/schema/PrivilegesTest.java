@@ -2,9 +2,9 @@ package dev.handofffence.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ScopedRows;
+import dev.handofffence.fixture.SqlProbe;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -71,8 +71,8 @@ class PrivilegesTest {
             + "SELECT durable."
             + function;
 
-    assertThat(Attempt.of(database.retention(), attack)).isEqualTo(Attempt.OK);
-    assertThat(Attempt.of(database.retention(), attack, "SELECT payload FROM durable.work"))
+    assertThat(SqlProbe.of(database.retention(), attack)).isEqualTo(SqlProbe.OK);
+    assertThat(SqlProbe.of(database.retention(), attack, "SELECT payload FROM durable.work"))
         .isEqualTo("42501");
   }
 
@@ -120,23 +120,23 @@ class PrivilegesTest {
         "SET session_replication_role = replica"
       })
   void runtimeRole_isDenied(String command) {
-    assertThat(Attempt.of(database.runtime(), BOUND, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.runtime(), BOUND, command)).isEqualTo(DENIED);
   }
 
   @Test
   void runtimeRole_canCreateAScope() {
     assertThat(
-            Attempt.of(
+            SqlProbe.of(
                 database.runtime(),
                 BOUND.replace("mine", "new"),
                 "INSERT INTO durable.scope (scope_key, scope_id) VALUES (durable.scope_key('new'), 'new')"))
-        .isEqualTo(Attempt.OK);
+        .isEqualTo(SqlProbe.OK);
   }
 
   @Test
   void dispatcherRole_readsSchedulingDataOnly() {
     for (String table : ScopedRows.tables(database)) {
-      assertThat(Attempt.of(database.dispatcher(), BOUND, "SELECT FROM durable." + table))
+      assertThat(SqlProbe.of(database.dispatcher(), BOUND, "SELECT FROM durable." + table))
           .as(table)
           .isEqualTo(DENIED);
     }
@@ -148,8 +148,8 @@ class PrivilegesTest {
   }
 
   private String columnsForTheDispatcher(String view) {
-    assertThat(Attempt.of(database.dispatcher(), "SELECT * FROM durable." + view))
-        .isEqualTo(Attempt.OK);
+    assertThat(SqlProbe.of(database.dispatcher(), "SELECT * FROM durable." + view))
+        .isEqualTo(SqlProbe.OK);
     return database.queryValue(
         """
         SELECT string_agg(attname, ' ' ORDER BY attname) FROM pg_attribute
@@ -172,7 +172,7 @@ class PrivilegesTest {
         "DELETE FROM durable.store"
       })
   void owner_cannotRewriteHistory(String command) {
-    assertThat(Attempt.of(database.owner(), BOUND, command)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.owner(), BOUND, command)).isEqualTo("55000");
   }
 
   @ParameterizedTest
@@ -192,6 +192,6 @@ class PrivilegesTest {
         "SET ROLE fence_it_owner"
       })
   void operatorRole_isDenied(String command) {
-    assertThat(Attempt.of(database.operator(), BOUND, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.operator(), BOUND, command)).isEqualTo(DENIED);
   }
 }

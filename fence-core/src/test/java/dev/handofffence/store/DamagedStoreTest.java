@@ -51,7 +51,7 @@ class DamagedStoreTest {
           ALTER VIEW durable.dispatch_queue OWNER TO fence_it_operator | dispatch_queue: its owner does not own the tables
           """)
   void invisibleQueue_isReportedByCheckAndByTheWorker(String damage, String message) {
-    database.unchecked(damage);
+    database.executeWithoutTriggers(damage);
 
     assertThat(store.check()).extracting(WorkStore.Finding::message).contains(message);
     try (Worker worker =
@@ -75,7 +75,7 @@ class DamagedStoreTest {
     "ALTER TABLE durable.work_event ALTER entry RESTART, work_event_entry_seq: the sequence is behind its table"
   })
   void partialCopy_isReportedByCheckAndDiagnose(String damage, String message) {
-    database.unchecked(damage);
+    database.executeWithoutTriggers(damage);
 
     assertThat(store.check()).extracting(WorkStore.Finding::message).containsExactly(message);
     assertThat(store.diagnose(Duration.ofHours(1))).containsAll(store.check());

@@ -127,7 +127,7 @@ class ErasureTest {
   private String fillEveryTable() {
     ScopedRows.insert(database, "acme");
     assertThat(tablesWithRows("scope_key")).isEqualTo(ScopedRows.tables(database));
-    database.unchecked(
+    database.executeWithoutTriggers(
         "DELETE FROM durable.dispatch; DELETE FROM durable.completion_event; DELETE FROM durable.conflict;"
             + " UPDATE durable.permit SET state = 'applied'; UPDATE durable.work SET payload = 'x'");
     ScopedRows.insert(database, "other");

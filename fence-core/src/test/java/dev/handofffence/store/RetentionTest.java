@@ -1,8 +1,8 @@
 package dev.handofffence.store;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,15 +13,15 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.operator.WorkFilter;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -44,7 +44,7 @@ class RetentionTest {
   private static final RetentionPolicy POLICY =
       RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(365));
   private static final WorkContract<String, String> DEFINITION =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final String scope = Store.newScope();
@@ -53,10 +53,10 @@ class RetentionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void finishedJob_isPurgedAfterItsTtl(At at) {
-    UUID old = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void finishedJob_isPurgedAfterItsTtl(Stage at) {
+    UUID old = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    UUID recent = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID recent = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
 
     RetentionResult result = run();
 
@@ -70,21 +70,21 @@ class RetentionTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void unfinishedJob_isNeverPurged(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void unfinishedJob_isNeverPurged(Stage at) {
+    UUID work = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(10_000));
-    String before = fixture.store.everythingOf(work);
+    String before = fixture.store.snapshotOf(work);
 
     assertThat(run().removedWork()).isZero();
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
     assertThat(rowsOf(work)).startsWith("key 1");
   }
 
   @Test
   void retriedJob_isKept() {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(fixture.retry(scope, work));
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    assertChangedOne(fixture.retry(scope, work));
     clock.advance(Duration.ofDays(31));
 
     assertThat(run().removedWork()).isZero();
@@ -95,8 +95,8 @@ class RetentionTest {
   /** The cost of a purge must not grow with the number of jobs purged earlier. */
   @Test
   void purgedJobs_areNotExaminedAgain() {
-    fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    fixture.workAt(At.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
+    fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     assertThat(run().examined()).isEqualTo(2);
 
@@ -105,7 +105,7 @@ class RetentionTest {
 
   @Test
   void purgedJob_isNotRetriedOrListedWithItsScope() {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     run();
 
@@ -118,7 +118,7 @@ class RetentionTest {
     WorkQueue queue = fixture.store.queue().scope(scope);
     var request = DEFINITION.request("k-1", "a note");
     UUID first = queue.enqueueAndCommit(request).workId();
-    fixture.takeTo(At.SUCCEEDED, scope, first);
+    fixture.advanceTo(Stage.SUCCEEDED, scope, first);
     clock.advance(Duration.ofDays(364));
     assertThat(run().removedWork()).isEqualTo(1);
 
@@ -140,13 +140,13 @@ class RetentionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "CANCELED"})
-  void keyTtl_startsWhenTheJobFinishes(At at) {
+  void keyTtl_startsWhenTheJobFinishes(Stage at) {
     WorkQueue queue = fixture.store.queue().scope(scope);
     var request = DEFINITION.request("k-1", "a note");
     RetentionPolicy shortest = RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7));
     queue.enqueueAndCommit(request);
     clock.advance(Duration.ofHours(20));
-    if (at == At.CANCELED) {
+    if (at == Stage.CANCELED) {
       queue.cancel(DEFINITION, "k-1");
     }
     fixture
@@ -167,13 +167,15 @@ class RetentionTest {
     UUID work =
         fixture.store.enqueue(
             scope, DEFINITION, request -> request.header("user", "anna@example.com"));
-    assertDone(
-        fixture.operator().cancel(about(scope, work), AuditInfo.reason("anna@example.com asked")));
+    assertChangedOne(
+        fixture
+            .operator()
+            .cancel(jobFilter(scope, work), AuditInfo.reason("anna@example.com asked")));
     clock.advance(Duration.ofDays(31));
 
     run();
 
-    assertThat(fixture.store.everythingOf(work)).doesNotContain("anna@example.com");
+    assertThat(fixture.store.snapshotOf(work)).doesNotContain("anna@example.com");
   }
 
   @Test
@@ -200,7 +202,7 @@ class RetentionTest {
 
   @Test
   void key_isKeptAsLongAsItsJob() {
-    UUID work = fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     clock.advance(Duration.ofDays(10_000));
 
     assertThat(run().removedKeys()).isZero();
@@ -212,20 +214,21 @@ class RetentionTest {
   void operatorCommand_isKeptForTheKeyTtl() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo decision = TICKET.commandId("INC-1");
-    assertDone(fixture.operator().cancel(about(scope, work), decision));
+    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), decision));
     clock.advance(Duration.ofDays(100));
     assertThat(run().removedWork()).isEqualTo(1);
 
-    assertDone(fixture.operator().cancel(about(scope, work), decision));
+    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), decision));
 
     clock.advance(Duration.ofDays(300));
     assertThat(run().removedCommands()).isEqualTo(1);
-    assertThat(fixture.operator().cancel(about(scope, work), decision)).hasToString("0 changed");
+    assertThat(fixture.operator().cancel(jobFilter(scope, work), decision))
+        .hasToString("0 changed");
   }
 
   @Test
   void inactiveWorker_isPurgedUnlessItHoldsALease() {
-    UUID work = fixture.workAt(At.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID inactive = worker("31 days", "gen_random_uuid()");
     UUID recent = worker("29 days", "gen_random_uuid()");
     UUID owner =
@@ -261,8 +264,8 @@ class RetentionTest {
 
   @Test
   void onlyStates_limitsWhichJobsArePurged() {
-    UUID succeeded = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID failed = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID succeeded = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID failed = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
 
     RetentionResult result =
@@ -278,7 +281,7 @@ class RetentionTest {
     List<String> scopes = List.of("a", "b", "c");
     for (String each : scopes) {
       for (int i = 0; i < 3; i++) {
-        fixture.workAt(At.FAILED, each, ProviderSafety.PROVIDER_KEYED);
+        fixture.jobAt(Stage.FAILED, each, ProviderSafety.PROVIDER_KEYED);
       }
     }
     clock.advance(Duration.ofDays(31));
@@ -303,11 +306,11 @@ class RetentionTest {
 
   @Test
   void lockedJob_isSkipped() throws SQLException {
-    UUID held = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID free = fixture.workAt(At.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID held = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID free = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     try (CallerSession other = CallerSession.open(fixture.store.database)) {
-      other.execute(fixture.show(scope));
+      other.execute(fixture.setScopeSql(scope));
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
 
       assertThat(run().removedWork()).isEqualTo(1);
@@ -333,7 +336,7 @@ class RetentionTest {
   void retentionRole_isDenied(String command) {
     fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    assertThat(Attempt.of(fixture.store.database.retention(), fixture.show(scope), command))
+    assertThat(SqlProbe.of(fixture.store.database.retention(), fixture.setScopeSql(scope), command))
         .isEqualTo("42501");
   }
 
@@ -346,10 +349,10 @@ class RetentionTest {
     String workers = "SELECT durable.remove_workers(86400, 10)";
 
     for (String call : List.of(remove, removeKeys, workers)) {
-      assertThat(Attempt.of(fixture.store.database.retention(), call)).isEqualTo(Attempt.OK);
-      assertThat(Attempt.of(fixture.store.database.runtime(), call)).isEqualTo("42501");
-      assertThat(Attempt.of(fixture.store.database.operator(), call)).isEqualTo("42501");
-      assertThat(Attempt.of(fixture.store.database.dispatcher(), call)).isEqualTo("42501");
+      assertThat(SqlProbe.of(fixture.store.database.retention(), call)).isEqualTo(SqlProbe.OK);
+      assertThat(SqlProbe.of(fixture.store.database.runtime(), call)).isEqualTo("42501");
+      assertThat(SqlProbe.of(fixture.store.database.operator(), call)).isEqualTo("42501");
+      assertThat(SqlProbe.of(fixture.store.database.dispatcher(), call)).isEqualTo("42501");
     }
   }
 
@@ -364,7 +367,7 @@ class RetentionTest {
         "durable.remove_workers(3600, 10001)",
       })
   void purgeFunctions_validateTheirArguments(String call) {
-    assertThat(Attempt.of(fixture.store.database.retention(), "SELECT * FROM " + call))
+    assertThat(SqlProbe.of(fixture.store.database.retention(), "SELECT * FROM " + call))
         .isEqualTo("22023");
   }
 

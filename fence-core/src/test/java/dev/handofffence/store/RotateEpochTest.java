@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import java.sql.Connection;
@@ -113,8 +113,8 @@ class RotateEpochTest {
       Waits.untilWaiting(database, 1);
 
       for (int renewal = 0; renewal < 5; renewal++) {
-        assertThat(Attempt.of(database.runtime(), "SET LOCAL lock_timeout = '5min'", SHARE_EPOCH))
-            .isEqualTo(Attempt.OK);
+        assertThat(SqlProbe.of(database.runtime(), "SET LOCAL lock_timeout = '5min'", SHARE_EPOCH))
+            .isEqualTo(SqlProbe.OK);
       }
       assertThat(rotation).isNotDone();
       handoff.commit();

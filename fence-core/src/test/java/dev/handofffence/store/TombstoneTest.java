@@ -11,7 +11,7 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class TombstoneTest {
   private static final WorkContract<String, String> CHARGE =
-      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
@@ -30,9 +30,9 @@ class TombstoneTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void purgedJob_keepsItsStateAndCannotRunAgain(At at) {
+  void purgedJob_keepsItsStateAndCannotRunAgain(Stage at) {
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "a note")).workId();
-    fixture.takeTo(at, Store.SCOPE, id);
+    fixture.advanceTo(at, Store.SCOPE, id);
     clock.advance(Duration.ofDays(2));
     fixture
         .store

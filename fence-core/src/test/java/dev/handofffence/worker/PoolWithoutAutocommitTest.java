@@ -1,8 +1,8 @@
 package dev.handofffence.worker;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -60,7 +60,7 @@ class PoolWithoutAutocommitTest {
 
     worker.runOnce(1, Duration.ofMinutes(5));
 
-    assertThat(operator().list(about(Store.SCOPE, work), 10))
+    assertThat(operator().list(jobFilter(Store.SCOPE, work), 10))
         .extracting(WorkView::state)
         .containsExactly(WorkState.SUCCEEDED);
     assertThat(operator().scopes()).hasSize(1);
@@ -70,7 +70,7 @@ class PoolWithoutAutocommitTest {
   void cancellation_commits() {
     UUID work = store.enqueue(contract);
 
-    assertDone(operator().cancel(about(Store.SCOPE, work), TICKET));
+    assertChangedOne(operator().cancel(jobFilter(Store.SCOPE, work), TICKET));
 
     assertThat(store.state(work)).isEqualTo("canceled");
   }

@@ -39,7 +39,7 @@ class PrivilegedWorkerTest {
             .builder(runtimeDataSource)
             .register(Body.executor(WorkerFixture.keyed(), WorkerFixture.succeeding()));
     try (CapturedLog log = CapturedLog.start();
-        Worker worker = WorkerFixture.quick(builder).start()) {
+        Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       for (int report = 0; report < 3; report++) {
         String last = heartbeat();

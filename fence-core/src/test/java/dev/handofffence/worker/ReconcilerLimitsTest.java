@@ -1,7 +1,7 @@
 package dev.handofffence.worker;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -198,11 +198,11 @@ class ReconcilerLimitsTest {
     Worker.Builder old = newWorker(contract, returning(Evidence.applied(null)));
     UUID work = ambiguousJob(contract);
     store.rotateEpoch();
-    String before = store.everythingOf(work);
+    String before = store.snapshotOf(work);
 
     assertThat(old.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
-    assertThat(store.everythingOf(work)).isEqualTo(before);
+    assertThat(store.snapshotOf(work)).isEqualTo(before);
   }
 
   @Test
@@ -213,7 +213,7 @@ class ReconcilerLimitsTest {
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconcilerCalls()).isZero();
 
-    assertDone(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
+    assertChangedOne(store.operator().releaseAfterRestore(WorkFilter.all(), TICKET));
 
     makeDue(work);
     assertThat(builder.runOnce(100, Duration.ofMinutes(5)).reconciled()).isEqualTo(1);
@@ -253,7 +253,7 @@ class ReconcilerLimitsTest {
   }
 
   private WorkContract<String, String> reconciled() {
-    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
+    return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
         .timeout(Duration.ofMinutes(1))
         .leaseDuration(SHORT);
   }

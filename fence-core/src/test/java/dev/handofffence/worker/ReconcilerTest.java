@@ -1,8 +1,8 @@
 package dev.handofffence.worker;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationSource;
@@ -112,7 +112,7 @@ class ReconcilerTest {
     WorkContract<String, String> contract = reconciled();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
     UUID work = ambiguousJob(builder, contract);
-    assertDone(store.operator().cancel(about(Store.SCOPE, work), TICKET));
+    assertChangedOne(store.operator().cancel(jobFilter(Store.SCOPE, work), TICKET));
 
     builder.runOnce(100, Duration.ofMinutes(5));
 
@@ -188,10 +188,10 @@ class ReconcilerTest {
         newWorker(
             contract,
             (job, token) -> {
-              assertDone(
+              assertChangedOne(
                   store
                       .operator()
-                      .resolve(about(Store.SCOPE, work[0]), Evidence.applied(null), TICKET));
+                      .resolve(jobFilter(Store.SCOPE, work[0]), Evidence.applied(null), TICKET));
               return Evidence.notApplied();
             });
     work[0] = ambiguousJob(builder, contract);
@@ -352,7 +352,7 @@ class ReconcilerTest {
   @Test
   void backgroundWorker_reconcilesAutomatically() {
     WorkContract<String, String> contract =
-        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SOON)
+        Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(1));
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));

@@ -44,7 +44,7 @@ class RunOnceTokenTest {
   private final CountDownLatch running = new CountDownLatch(1);
   private final CountDownLatch mayFinish = new CountDownLatch(1);
   private final WorkContract<String, String> contract =
-      Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SOON)
+      Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SHORT_BACKOFF)
           .timeout(Duration.ofMinutes(10))
           .leaseDuration(SHORT);
   private final Body<String, String> executors =

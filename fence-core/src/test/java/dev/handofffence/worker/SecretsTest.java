@@ -1,6 +1,6 @@
 package dev.handofffence.worker;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -164,7 +164,7 @@ class SecretsTest {
     AuditInfo decision =
         AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
     WorkFilter only = WorkFilter.byKey("hush-key").withScope(SCOPE);
-    assertDone(operator.cancel(only, decision));
+    assertChangedOne(operator.cancel(only, decision));
     WorkDetails details = operator.details(operator.list(only, 1).get(0));
     values.addAll(
         List.of(

@@ -59,7 +59,7 @@ class StuckCallTest {
             "notes.hang", new HangingText(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
     Worker.Builder builder = store.worker(definition, WorkerFixture.succeeding());
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 7);
       WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
       mayReturn.countDown();
@@ -72,7 +72,7 @@ class StuckCallTest {
     UUID work = store.enqueue(definition);
     Worker.Builder builder =
         store.builder().concurrency(2).register(Body.executor(definition, unresponsive()));
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
@@ -97,7 +97,7 @@ class StuckCallTest {
     Worker.Builder builder =
         store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
     try (Worker worker =
-        WorkerFixture.quick(builder).stallThreshold(Duration.ofSeconds(1)).start()) {
+        WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofSeconds(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 
@@ -116,7 +116,7 @@ class StuckCallTest {
     Worker.Builder unresponsive =
         store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
     try (Worker worker =
-        WorkerFixture.quick(unresponsive.threadPool(queued::add))
+        WorkerFixture.fastPolling(unresponsive.threadPool(queued::add))
             .stallThreshold(Duration.ofSeconds(1))
             .start()) {
       WorkerFixture.until(() -> isStuck(worker.health()));
@@ -144,7 +144,7 @@ class StuckCallTest {
     List<UUID> jobs = List.of(store.enqueue(definition), store.enqueue(definition));
     Worker.Builder builder = store.worker(definition, failing).concurrency(1);
     PrintStream log = System.err;
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       System.setErr(new FullLog());
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
@@ -171,7 +171,7 @@ class StuckCallTest {
                 });
     PrintStream log = System.err;
     System.setErr(new FullLog());
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
@@ -198,7 +198,8 @@ class StuckCallTest {
     WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
     Worker worker =
-        WorkerFixture.quick(store.builder().register(Body.executor(definition, unresponsive())))
+        WorkerFixture.fastPolling(
+                store.builder().register(Body.executor(definition, unresponsive())))
             .drainTimeout(Duration.ZERO)
             .stopTimeout(Duration.ofMillis(100))
             .start();
@@ -215,7 +216,8 @@ class StuckCallTest {
 
   /** Ensures that only the first worker loses its lease. */
   private void lengthenLeases() {
-    store.database.unchecked("UPDATE durable.contract SET lease_duration = interval '1 hour'");
+    store.database.executeWithoutTriggers(
+        "UPDATE durable.contract SET lease_duration = interval '1 hour'");
   }
 
   @Test
@@ -242,7 +244,7 @@ class StuckCallTest {
         work ->
             store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 s'"));
 
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 2);
       WorkerFixture.until(
           () -> worker.health().problem().equals(Optional.of(Problem.EXECUTORS_STUCK)));
@@ -255,7 +257,7 @@ class StuckCallTest {
     HangingListener executor = new HangingListener();
     UUID first = store.enqueue(executor.contract());
     try (Worker worker =
-        WorkerFixture.quick(store.builder().register(executor))
+        WorkerFixture.fastPolling(store.builder().register(executor))
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.until(() -> calls.get() == 1);
@@ -314,7 +316,8 @@ class StuckCallTest {
     UUID work = store.enqueue(definition);
     Worker.Builder builder =
         store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
-    try (Worker worker = WorkerFixture.quick(builder).stallThreshold(Duration.ofHours(1)).start()) {
+    try (Worker worker =
+        WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofHours(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
 

@@ -65,20 +65,20 @@ class WorkerConnectionsTest {
 
   @Test
   void exhaustedPool_losesNoLeaseOrOutcome() throws Exception {
-    WorkerFixture.Held held = new WorkerFixture.Held();
+    WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     WorkContract<String, String> shortLease =
         WorkerFixture.shortLease(ProviderSafety.PROVIDER_KEYED)
             .leaseDuration(Duration.ofSeconds(10));
     UUID work = store.enqueue(shortLease);
     try (HikariDataSource pool = pool(5)) {
       Worker.Builder builder =
-          store.builder(pool).register(Body.executor(shortLease, held.executors()));
+          store.builder(pool).register(Body.executor(shortLease, blocking.executors()));
       try (Worker worker = builder.start()) {
-        WorkerFixture.until(() -> held.running.getCount() == 0);
+        WorkerFixture.until(() -> blocking.running.getCount() == 0);
         String granted = store.dispatch(work, "lease_expires_at");
         List<Connection> borrowed = borrowAll(pool);
         WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(granted));
-        held.mayFinish.countDown();
+        blocking.mayFinish.countDown();
         WorkerFixture.untilSucceeded(store, work);
 
         for (Connection each : borrowed) {

@@ -28,7 +28,7 @@ final class WorkerFixture {
   private WorkerFixture() {}
 
   /** Shortens the poll and heartbeat intervals, for tests that wait for them. */
-  static Worker.Builder quick(Worker.Builder builder) {
+  static Worker.Builder fastPolling(Worker.Builder builder) {
     return builder
         .pollInterval(Duration.ofMillis(5), Duration.ofMillis(50))
         .heartbeatInterval(Duration.ofMillis(200))
@@ -36,8 +36,8 @@ final class WorkerFixture {
   }
 
   /** Polls once an hour, so only a notification can wake the worker in time. */
-  static Worker.Builder hourly(Worker.Builder builder) {
-    return quick(builder).pollInterval(NEVER, NEVER);
+  static Worker.Builder hourlyPolling(Worker.Builder builder) {
+    return fastPolling(builder).pollInterval(NEVER, NEVER);
   }
 
   /** Closes the worker and returns whether all its calls finished in time. */
@@ -52,7 +52,7 @@ final class WorkerFixture {
 
   /** Returns a contract with a one-second lease. */
   static WorkContract<String, String> shortLease(ProviderSafety safety) {
-    return Store.definition(safety, Store.SOON)
+    return Store.definition(safety, Store.SHORT_BACKOFF)
         .timeout(Duration.ofHours(1))
         .leaseDuration(Duration.ofSeconds(1));
   }
@@ -62,7 +62,7 @@ final class WorkerFixture {
   }
 
   /** Provides executors that block until they are released or canceled. */
-  static final class Held {
+  static final class BlockingExecutors {
 
     final CountDownLatch running = new CountDownLatch(1);
     final CountDownLatch mayFinish = new CountDownLatch(1);

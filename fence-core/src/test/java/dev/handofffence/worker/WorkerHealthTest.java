@@ -31,7 +31,7 @@ class WorkerHealthTest {
   @Test
   void worker_isNotStartedUntilItsFirstHeartbeatAndPoll() {
     connections.hold();
-    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
       assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.NOT_STARTED);
       connections.open();
       WorkerFixture.untilHealth(
@@ -50,7 +50,7 @@ class WorkerHealthTest {
             .dispatcher(dispatcher)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     try (Worker worker =
-        WorkerFixture.quick(builder).stallThreshold(Duration.ofMillis(300)).start()) {
+        WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofMillis(300)).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.STALLED);
       assertThat(worker.health().problem()).contains(Problem.WORKER_STALLED);
 
@@ -62,7 +62,7 @@ class WorkerHealthTest {
   @Test
   void lockWait_isReportedBeforeTheStallThreshold() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
-        Worker worker = WorkerFixture.quick(newWorker()).start()) {
+        Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
       UUID work = store.enqueue(contract);
@@ -82,7 +82,7 @@ class WorkerHealthTest {
   void workerThatWaitsForALock_isStalled() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
         Worker worker =
-            WorkerFixture.quick(newWorker()).stallThreshold(Duration.ofMillis(300)).start()) {
+            WorkerFixture.fastPolling(newWorker()).stallThreshold(Duration.ofMillis(300)).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       other.execute("LOCK TABLE durable.permit IN EXCLUSIVE MODE");
       UUID work = store.enqueue(contract);
@@ -102,7 +102,7 @@ class WorkerHealthTest {
   @Test
   void longPollInterval_doesNotStallTheWorker() {
     try (Worker worker =
-        WorkerFixture.quick(newWorker())
+        WorkerFixture.fastPolling(newWorker())
             .pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER)
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
@@ -145,7 +145,7 @@ class WorkerHealthTest {
   }
 
   private static void assertReportsWrongPassword(Worker.Builder builder) {
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
 
       WorkerHealth health = worker.health();
@@ -157,7 +157,7 @@ class WorkerHealthTest {
 
   private void assertUnavailableUntilOpen() {
     Worker.Builder builder = newWorker();
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
       assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
       connections.open();
@@ -174,7 +174,7 @@ class WorkerHealthTest {
         store
             .builder(store.storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
-    try (Worker worker = WorkerFixture.quick(old).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(old).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
 
       rotateTo(next);
@@ -182,7 +182,7 @@ class WorkerHealthTest {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.EPOCH_MISMATCH);
       UUID work = enqueueInActiveEpoch();
-      try (Worker successor = WorkerFixture.quick(fresh).start()) {
+      try (Worker successor = WorkerFixture.fastPolling(fresh).start()) {
         WorkerFixture.untilSucceeded(store, work);
         assertThat(successor.health().isHealthy()).isTrue();
       }
@@ -198,7 +198,7 @@ class WorkerHealthTest {
         store
             .builder(store.storeId(), next)
             .register(Body.executor(contract, WorkerFixture.succeeding()));
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
 
       rotateTo(next);
@@ -214,7 +214,7 @@ class WorkerHealthTest {
         store
             .builder(UUID.randomUUID(), store.epoch())
             .register(Body.executor(contract, WorkerFixture.succeeding()));
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.STORE_MISMATCH);
       assertThat(store.database.queryValue("SELECT count(*) FROM durable.worker")).isEqualTo("0");
@@ -241,7 +241,7 @@ class WorkerHealthTest {
   @Test
   void missingSchema_isIncompatibleUntilRestored() {
     store.database.execute("ALTER SCHEMA durable RENAME TO elsewhere");
-    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.SCHEMA_MISSING);
 

@@ -21,7 +21,7 @@ class WorkerIdleTest {
 
   @Test
   void heartbeat_extendsTheIdleMarker() {
-    try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
       String until = store.database.queryValue("SELECT max(idle_until) FROM durable.worker");
 
@@ -45,7 +45,7 @@ class WorkerIdleTest {
         """);
     try (CallerSession gate = CallerSession.open(store.database.superuser())) {
       gate.execute("SELECT pg_advisory_xact_lock(42)");
-      try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
+      try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start()) {
         Waits.untilWaiting(store.database, 1);
         UUID work = store.enqueue(contract);
         gate.commit();
@@ -58,16 +58,16 @@ class WorkerIdleTest {
 
   @Test
   void workerWithoutAFreeSlot_isBusyUntilItHasOne() {
-    WorkerFixture.Held held = new WorkerFixture.Held();
+    WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(contract, held.executors()));
+        store.builder().concurrency(1).register(Body.executor(contract, blocking.executors()));
 
-    try (Worker worker = WorkerFixture.hourly(builder).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       WorkerFixture.untilIdle(store);
       UUID first = store.enqueue(contract);
       UUID second = store.enqueue(contract);
       WorkerFixture.until(() -> store.database.queryValue(IS_BUSY).equals("t"));
-      held.mayFinish.countDown();
+      blocking.mayFinish.countDown();
 
       WorkerFixture.untilSucceeded(store, first);
       WorkerFixture.untilSucceeded(store, second);
@@ -79,7 +79,7 @@ class WorkerIdleTest {
   /** PostgreSQL serializes the commits of transactions that call NOTIFY. */
   @Test
   void notificationBurst_switchesToPollingTemporarily() {
-    try (Worker worker = WorkerFixture.quick(newWorker()).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
 
       WorkerFixture.until(
@@ -96,7 +96,7 @@ class WorkerIdleTest {
 
   @Test
   void drainingWorker_isNotNotified() {
-    try (Worker worker = WorkerFixture.hourly(newWorker()).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
       requestDrain("now()");
 
@@ -110,7 +110,7 @@ class WorkerIdleTest {
   /** The idle marker has expired, so the enqueue sends no notification. */
   @Test
   void jobEnqueuedDuringABlockedHeartbeat_isFoundImmediately() throws Exception {
-    try (Worker worker = WorkerFixture.hourly(newWorker()).start();
+    try (Worker worker = WorkerFixture.hourlyPolling(newWorker()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
@@ -128,7 +128,7 @@ class WorkerIdleTest {
 
   @Test
   void lockedWorkerRow_doesNotBlockJobs() throws Exception {
-    try (Worker worker = WorkerFixture.quick(newWorker()).start();
+    try (Worker worker = WorkerFixture.fastPolling(newWorker()).start();
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");

@@ -64,20 +64,20 @@ class WorkerRunTest {
 
   @Test
   void slowAttempt_doesNotBlockOthers() {
-    WorkerFixture.Held held = new WorkerFixture.Held();
+    WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     WorkContract<String, String> slow = WorkerFixture.keyed();
     Worker.Builder builder =
         store
             .builder()
             .register(Body.executor(contract, WorkerFixture.succeeding()))
-            .register(Body.executor(slow, held.executors()));
+            .register(Body.executor(slow, blocking.executors()));
     UUID running = store.enqueue(slow);
 
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(() -> held.running.getCount() == 0);
+      WorkerFixture.until(() -> blocking.running.getCount() == 0);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
-      held.mayFinish.countDown();
+      blocking.mayFinish.countDown();
       WorkerFixture.untilSucceeded(store, running);
       WorkerFixture.until(() -> worker.health().running() == 0);
     }

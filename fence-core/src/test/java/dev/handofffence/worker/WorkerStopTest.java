@@ -22,13 +22,13 @@ class WorkerStopTest {
 
   private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
-  private final WorkerFixture.Held held = new WorkerFixture.Held();
+  private final WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
   private final GatedConnections connections =
       new GatedConnections(store.database.runtime(), name -> true);
 
   @AfterEach
   void close() {
-    held.mayFinish.countDown();
+    blocking.mayFinish.countDown();
     connections.open();
     WorkerFixture.until(
         () ->
@@ -47,7 +47,7 @@ class WorkerStopTest {
     assertThat(worker.drain(SHORT)).isFalse();
     assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.DRAINING);
     UUID late = store.enqueue(contract);
-    held.mayFinish.countDown();
+    blocking.mayFinish.countDown();
 
     assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
     assertStopped(worker);
@@ -75,7 +75,7 @@ class WorkerStopTest {
   @Test
   void close_abandonsAnAttemptThatIgnoresCancellation() {
     Worker.Builder builder =
-        store.builder().register(Body.executor(contract, held.ignoringCancellation()));
+        store.builder().register(Body.executor(contract, blocking.ignoringCancellation()));
     UUID work = store.enqueue(contract);
     Worker worker = startRunning(builder.drainTimeout(Duration.ZERO).stopTimeout(SHORT));
 
@@ -83,7 +83,7 @@ class WorkerStopTest {
 
     WorkerFixture.untilState(worker, WorkerHealth.State.STOPPED);
     assertThat(worker.health().running()).isEqualTo(1);
-    held.mayFinish.countDown();
+    blocking.mayFinish.countDown();
     assertThat(store.state(work)).isEqualTo("leased"); // until its lease expires
   }
 
@@ -91,8 +91,8 @@ class WorkerStopTest {
   void close_drainsThenCancels() {
     Worker.Builder builder = newWorker();
     UUID work = store.enqueue(contract);
-    Worker worker = WorkerFixture.quick(builder).drainTimeout(SHORT).start();
-    WorkerFixture.until(() -> held.running.getCount() == 0);
+    Worker worker = WorkerFixture.fastPolling(builder).drainTimeout(SHORT).start();
+    WorkerFixture.until(() -> blocking.running.getCount() == 0);
 
     worker.close();
     worker.close();
@@ -114,7 +114,7 @@ class WorkerStopTest {
               return Thread.interrupted();
             });
     WorkerFixture.untilState(worker, WorkerHealth.State.DRAINING);
-    held.mayFinish.countDown();
+    blocking.mayFinish.countDown();
 
     assertThat(interrupted.join()).isTrue();
     assertThat(store.state(work)).isEqualTo("succeeded");
@@ -124,7 +124,10 @@ class WorkerStopTest {
   void close_doesNotWaitForADataSourceThatHangs() {
     connections.hold();
     Worker worker =
-        WorkerFixture.quick(newWorker()).drainTimeout(SHORT).stopTimeout(Duration.ZERO).start();
+        WorkerFixture.fastPolling(newWorker())
+            .drainTimeout(SHORT)
+            .stopTimeout(Duration.ZERO)
+            .start();
 
     worker.close(); // the test times out if this blocks
 
@@ -136,7 +139,7 @@ class WorkerStopTest {
   @Test
   void close_ofAnIdleWorker_doesNotWaitForItsPool() {
     Worker worker =
-        WorkerFixture.quick(newWorker())
+        WorkerFixture.fastPolling(newWorker())
             .drainTimeout(Duration.ofHours(1))
             .stopTimeout(Duration.ofHours(1))
             .start();
@@ -154,7 +157,7 @@ class WorkerStopTest {
   void drainRequest_stopsClaimingUntilCleared() {
     Worker.Builder builder =
         store.builder().register(Body.executor(contract, WorkerFixture.succeeding()));
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       store.database.execute("UPDATE durable.worker SET drain_requested_at = clock_timestamp()");
       WorkerFixture.untilState(worker, WorkerHealth.State.DRAINING);
@@ -175,12 +178,12 @@ class WorkerStopTest {
   }
 
   private Worker.Builder newWorker() {
-    return store.builder(connections).register(Body.executor(contract, held.executors()));
+    return store.builder(connections).register(Body.executor(contract, blocking.executors()));
   }
 
   private Worker startRunning(Worker.Builder builder) {
     Worker worker = builder.start();
-    WorkerFixture.until(() -> held.running.getCount() == 0);
+    WorkerFixture.until(() -> blocking.running.getCount() == 0);
     return worker;
   }
 

@@ -35,7 +35,7 @@ class WorkerWakeTest {
   void notification_wakesAnIdleWorker() {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker worker = WorkerFixture.hourly(builder).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       for (int i = 0; i < 3; i++) {
         WorkerFixture.untilIdle(store);
         WorkerFixture.untilSucceeded(store, store.enqueue(contract));
@@ -55,7 +55,7 @@ class WorkerWakeTest {
                 attempts.incrementAndGet() < 3
                     ? WorkExit.retryBeforeEffect("later")
                     : WorkExit.succeeded("sent"));
-    try (Worker worker = WorkerFixture.hourly(builder).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       WorkerFixture.untilIdle(store);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.untilHealthy(worker);
@@ -66,7 +66,7 @@ class WorkerWakeTest {
   void notification_comesFromTheCallersCommit() throws SQLException {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker worker = WorkerFixture.hourly(builder).start();
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start();
         Connection caller = store.database.runtime().getConnection()) {
       WorkerFixture.untilIdle(store);
       caller.setAutoCommit(false);
@@ -120,7 +120,7 @@ class WorkerWakeTest {
   void workerWithoutAFreeSlot_passesTheNotificationOn() {
     CountDownLatch running = new CountDownLatch(3);
     Worker.Builder builder =
-        WorkerFixture.hourly(
+        WorkerFixture.hourlyPolling(
                 store.worker(
                     contract,
                     work -> {
@@ -149,7 +149,7 @@ class WorkerWakeTest {
     Worker.Builder builder =
         store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
 
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> store.database.queryValue(LISTENERS).equals("1"));
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
@@ -172,7 +172,7 @@ class WorkerWakeTest {
     Worker.Builder builder =
         store.builder(connections).register(Body.executor(contract, WorkerFixture.succeeding()));
 
-    try (Worker worker = WorkerFixture.hourly(builder).start()) {
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       WorkerFixture.untilIdle(store);
       connections.refuseWith(new SQLException("no more", "08006"));
       killListener();
@@ -188,7 +188,7 @@ class WorkerWakeTest {
   void workerWithoutNotifications_polls() {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
-    try (Worker worker = WorkerFixture.quick(builder).useNotifications(false).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).useNotifications(false).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       assertThat(store.database.queryValue(LISTENERS)).isEqualTo("0");

@@ -2,9 +2,9 @@ package dev.handofffence.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.fixture.Attempt;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ScopedRows;
+import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -50,7 +50,7 @@ class ScopeAndEpochLockTest {
       runtime.setAutoCommit(false);
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + SCOPE_KEY + ")");
 
-      assertThat(Attempt.of(database.operator(), BIND, DISABLE)).isEqualTo(LOCK_NOT_AVAILABLE);
+      assertThat(SqlProbe.of(database.operator(), BIND, DISABLE)).isEqualTo(LOCK_NOT_AVAILABLE);
       runtime.rollback();
     }
   }
@@ -62,7 +62,7 @@ class ScopeAndEpochLockTest {
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + EPOCH_KEY + ")");
 
       assertThat(
-              Attempt.of(
+              SqlProbe.of(
                   database.superuser(),
                   "UPDATE durable.store SET active_epoch = gen_random_uuid()"))
           .isEqualTo(LOCK_NOT_AVAILABLE);
@@ -79,13 +79,13 @@ class ScopeAndEpochLockTest {
 
   @Test
   void disablingAScope_isPermanent() {
-    assertThat(Attempt.of(database.operator(), BIND, DISABLE)).isEqualTo(Attempt.OK);
-    assertThat(Attempt.of(database.operator(), BIND, DISABLE, DISABLE)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.operator(), BIND, DISABLE)).isEqualTo(SqlProbe.OK);
+    assertThat(SqlProbe.of(database.operator(), BIND, DISABLE, DISABLE)).isEqualTo("55000");
     assertThat(
-            Attempt.of(
+            SqlProbe.of(
                 database.superuser(), DISABLE, "UPDATE durable.scope SET disabled_at = NULL"))
         .isEqualTo("55000");
-    assertThat(Attempt.of(database.superuser(), "DELETE FROM durable.scope")).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.superuser(), "DELETE FROM durable.scope")).isEqualTo("55000");
   }
 
   @Test

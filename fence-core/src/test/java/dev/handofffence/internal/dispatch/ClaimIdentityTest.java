@@ -43,14 +43,14 @@ class ClaimIdentityTest {
     try (SteppedWorker worker = new SteppedWorker(store)) {
       Claim claim = worker.claim(work);
       store.change("dispatch", work, change);
-      String before = store.everythingOf(work);
+      String before = store.snapshotOf(work);
 
       for (Exit exit : Exit.values()) {
         assertThat(worker.finish(claim, exit)).as("end as %s", exit).isNull();
       }
       assertThat(worker.renew(claim)).isNull();
 
-      assertThat(store.everythingOf(work)).isEqualTo(before);
+      assertThat(store.snapshotOf(work)).isEqualTo(before);
       store.change("dispatch", work, back.formatted(worker.id));
       assertThat(worker.renew(claim)).isNotNull();
       assertThat(worker.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
@@ -64,13 +64,13 @@ class ClaimIdentityTest {
     UUID free = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
     try (SteppedWorker worker = new SteppedWorker(store, other.identity(store.identity()))) {
       Claim claim = store.lease(Store.SCOPE, work, worker.id);
-      String before = store.everythingOf(work);
+      String before = store.snapshotOf(work);
 
       assertThat(worker.claimPartitionOf(free)).isEmpty();
       assertThat(worker.renew(claim)).isNull();
       assertThat(worker.finish(claim, Exit.SUCCEEDED)).isNull();
       assertThat(worker.finish(claim, Exit.RETRY)).isNull();
-      assertThat(store.everythingOf(work)).isEqualTo(before);
+      assertThat(store.snapshotOf(work)).isEqualTo(before);
     }
   }
 

@@ -1,8 +1,8 @@
 package dev.handofffence.internal.dispatch;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -71,7 +71,7 @@ class CommitTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession renewal = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(renewal);
+      HandoffLocks.setScope(renewal);
       renewal.execute(
           "UPDATE durable.dispatch SET lease_expires_at = lease_expires_at + interval '1 second'"
               + " WHERE work_id = '"
@@ -94,7 +94,7 @@ class CommitTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession other = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(other);
+      HandoffLocks.setScope(other);
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR UPDATE");
       var outcome = worker.finishInBackground(claim, Exit.RETRY);
       worker.awaitBlockedBy(other);
@@ -151,7 +151,7 @@ class CommitTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession successor = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(successor);
+      HandoffLocks.setScope(successor);
       successor.execute(
           "UPDATE durable.dispatch SET lease_generation = 2, lease_owner = gen_random_uuid()"
               + " WHERE work_id = '"
@@ -285,7 +285,8 @@ class CommitTest {
       fresh.renew(claim);
       fresh.finish(List.of(SteppedWorker.outcome(claim, Exit.SUCCEEDED)));
     }
-    assertDone(store.operator().cancel(about(Store.SCOPE, store.enqueue(definition())), TICKET));
+    assertChangedOne(
+        store.operator().cancel(jobFilter(Store.SCOPE, store.enqueue(definition())), TICKET));
     store.rotateEpoch();
 
     assertThat(
@@ -295,7 +296,7 @@ class CommitTest {
   }
 
   private static void lockDispatch(CallerSession session, UUID work) throws SQLException {
-    HandoffLocks.nameTheScope(session);
+    HandoffLocks.setScope(session);
     session.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
   }
 
@@ -304,7 +305,7 @@ class CommitTest {
   }
 
   private static WorkContract<String, String> definition() {
-    return Store.definition(ProviderSafety.IDEMPOTENT, Store.SOON)
+    return Store.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
         .timeout(Duration.ofHours(10))
         .leaseDuration(Duration.ofHours(1));
   }

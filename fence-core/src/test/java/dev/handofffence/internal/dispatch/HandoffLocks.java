@@ -11,7 +11,7 @@ final class HandoffLocks {
   private HandoffLocks() {}
 
   static void claimBatch(CallerSession handoff, UUID work) throws SQLException {
-    nameTheScope(handoff);
+    setScope(handoff);
     String key = " WHERE work_id = '" + work + "' ";
     handoff.execute("SELECT pg_advisory_xact_lock_shared(durable.epoch_lock_key())");
     handoff.execute("SELECT 1 FROM durable.work" + key + "FOR NO KEY UPDATE");
@@ -20,7 +20,7 @@ final class HandoffLocks {
   }
 
   /** Makes the scope visible to row-level security. */
-  static void nameTheScope(CallerSession session) throws SQLException {
+  static void setScope(CallerSession session) throws SQLException {
     session.execute(
         "SELECT set_config('durable.scopes', '{' || durable.scope_key('%s') || '}', true)"
             .formatted(Store.SCOPE));

@@ -61,12 +61,12 @@ class LateOutcomeTest {
     UUID work = store.write(Store.definition(safety));
     Claim claim = worker.claim(work);
     assertThat(worker.finish(claim, exit)).isEqualTo(next);
-    String before = store.everythingOf(work);
+    String before = store.snapshotOf(work);
 
     assertThat(worker.finish(claim, exit)).isNull();
     assertThat(worker.finishOne(claim, exit)).isEqualTo(next);
 
-    assertThat(store.everythingOf(work)).isEqualTo(before);
+    assertThat(store.snapshotOf(work)).isEqualTo(before);
   }
 
   @ParameterizedTest
@@ -87,11 +87,11 @@ class LateOutcomeTest {
     Claim claim = worker.claim(work);
     store.passDeadline(work);
     assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
-    String before = store.everythingOf(work);
+    String before = store.snapshotOf(work);
 
     assertThat(worker.finishOne(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
 
-    assertThat(store.everythingOf(work)).isEqualTo(before);
+    assertThat(store.snapshotOf(work)).isEqualTo(before);
   }
 
   @ParameterizedTest
@@ -211,7 +211,7 @@ class LateOutcomeTest {
       UUID work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
       Claim claim = old.claim(work);
       rotated.rotateEpoch();
-      String before = rotated.everythingOf(work);
+      String before = rotated.snapshotOf(work);
 
       assertThat(old.finish(claim, Exit.SUCCEEDED)).isNull();
       assertThatThrownBy(() -> old.finishOne(claim, Exit.SUCCEEDED))
@@ -219,7 +219,7 @@ class LateOutcomeTest {
               UnusableStoreException.class,
               refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
 
-      assertThat(rotated.everythingOf(work)).isEqualTo(before);
+      assertThat(rotated.snapshotOf(work)).isEqualTo(before);
     }
   }
 

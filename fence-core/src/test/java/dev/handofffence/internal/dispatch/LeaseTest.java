@@ -112,7 +112,7 @@ class LeaseTest {
     leave("20 minutes", free);
 
     try (CallerSession other = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(other);
+      HandoffLocks.setScope(other);
       other.execute("SELECT 1 FROM durable.dispatch WHERE work_id = '" + work + "' FOR UPDATE");
 
       List<@Nullable Lease> leases = worker.renew(List.of(claim, freeClaim));
@@ -268,7 +268,7 @@ class LeaseTest {
 
   private static UUID write() {
     return store.write(
-        Store.definition(ProviderSafety.IDEMPOTENT, Store.SOON)
+        Store.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF)
             .timeout(HOUR.multipliedBy(10))
             .leaseDuration(HOUR));
   }

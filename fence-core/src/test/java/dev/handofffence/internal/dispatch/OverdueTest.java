@@ -150,7 +150,7 @@ class OverdueTest {
     store.expireLease(free);
 
     try (CallerSession other = CallerSession.open(store.database)) {
-      HandoffLocks.nameTheScope(other);
+      HandoffLocks.setScope(other);
       other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + locked + "' FOR UPDATE");
       assertThat(settleOverdue()).hasSize(2).containsOnlyOnce((NextState) null);
     }

@@ -156,7 +156,7 @@ class PlansTest {
           .writeSucceeded(Math.min(left, WRITTEN_TOGETHER));
     }
     WorkRows.of(store.database, others).inScopes("'tenant-' || n % 100").write(OTHERS / 2);
-    store.database.unchecked(
+    store.database.executeWithoutTriggers(
         "UPDATE durable.dispatch SET epoch_no = 0, deadline_at = now() WHERE work_id IN"
             + " (SELECT work_id FROM durable.dispatch ORDER BY work_id DESC LIMIT 10000)");
     store.database.execute("VACUUM durable.dispatch");
@@ -169,7 +169,7 @@ class PlansTest {
 
   private void leaveDeadRows(Store store) {
     WorkRows.of(store.database, ours).in(Store.SCOPE).due(LONG_AGO).write(10_000);
-    store.database.unchecked(
+    store.database.executeWithoutTriggers(
         """
         WITH gone AS (DELETE FROM durable.dispatch WHERE due_at = %s RETURNING scope_key, work_id)
         DELETE FROM durable.work w USING gone

@@ -234,7 +234,7 @@ class RetryTimeTest {
         Arrays.stream(minutes)
             .mapToObj(offset -> String.valueOf(offset * 60_000_000))
             .collect(Collectors.joining(","));
-    store.database.unchecked(
+    store.database.executeWithoutTriggers(
         "UPDATE durable.contract SET attempt_offsets = '{%s}', max_attempts = %d WHERE name = '%s'"
             .formatted(offsets, minutes.length, definition.name()));
     return work;

@@ -8,7 +8,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.handoff.HandoffFixture;
 import java.sql.SQLException;
@@ -99,7 +99,7 @@ class DeadlockPairTest extends HandoffFixture {
   /** Two handoffs and another writer contend for the same rows in the correct order. */
   @Test
   void fenceFirstOnEverySide_neverDeadlocks() throws Exception {
-    PermittedWork second = PermittedWork.create(database);
+    RunningJob second = RunningJob.create(database);
     AtomicInteger rounds = new AtomicInteger();
     try (CallerSession writer = openSession()) {
       List<Background<Integer>> workers =
@@ -135,7 +135,7 @@ class DeadlockPairTest extends HandoffFixture {
   }
 
   /** Acquires the fence's locks, then the callback's. */
-  private boolean handOff(CallerSession session, PermittedWork job) throws Exception {
+  private boolean handOff(CallerSession session, RunningJob job) throws Exception {
     // Calls of one fence cannot overlap, so each session gets its own invocation of the claim.
     Invocation invocation = Invocations.of(database, job);
     return invocation

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Map;
@@ -17,8 +17,8 @@ public final class Invocations {
   private Invocations() {}
 
   /** Returns an additional invocation for the claim of a running job. */
-  static Invocation of(DurableDatabase database, PermittedWork work) {
-    UUID owner = UUID.fromString(work.read(PermittedWork.Row.PERMIT, "lease_owner"));
+  static Invocation of(DurableDatabase database, RunningJob work) {
+    UUID owner = UUID.fromString(work.read(RunningJob.Row.PERMIT, "lease_owner"));
     Claim claim =
         new Claim(work.scopeId(), Long.parseLong(work.scopeKey()), work.id(), 1, 1, owner);
     return prepare(claim, database.store(), database);

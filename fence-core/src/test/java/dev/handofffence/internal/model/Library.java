@@ -1,7 +1,7 @@
 package dev.handofffence.internal.model;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
@@ -106,7 +106,7 @@ final class Library implements AutoCloseable {
           """
               .formatted(table, copy.scope, copy.scopeKey(), copy.id, original.scopeKey());
     }
-    store.database.unchecked(sql);
+    store.database.executeWithoutTriggers(sql);
     return copy;
   }
 
@@ -152,7 +152,7 @@ final class Library implements AutoCloseable {
                 leases, runtime, report(work, t.lastPermit(), Exit.RETRY), TIMEOUT));
       }
       case COMPLETE -> {
-        String key = operator.list(about(work.scope, work.id), 1).get(0).key();
+        String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
         return store
             .queue(new SingleConnectionDataSource(runtime, true))
             .scope(work.scope)
@@ -247,7 +247,7 @@ final class Library implements AutoCloseable {
   }
 
   private CommandResult decide(Action act, Subject work, Tables t) {
-    WorkFilter only = about(work.scope, work.id);
+    WorkFilter only = jobFilter(work.scope, work.id);
     WorkFilter onRevision = only.withRevision(t.revision);
     return switch (act) {
       case CANCEL -> operator.cancel(only, TICKET);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A bounded model check that takes seconds. {@link WholeProtocolTest} runs the full one. */
+/** A bounded model check that takes seconds. {@link ExhaustiveProtocolTest} runs the full one. */
 class ProtocolTest {
 
   static List<Setup> small() {

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -12,7 +12,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.dispatch.Claim;
@@ -21,7 +21,7 @@ import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -52,7 +52,7 @@ class CommandLeaseTest {
   void leasedWork_endsAsCanceledWhenNothingWasSent() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim claim = fixture.lease(scope, work);
-    assertDone(fixture.cancel(scope, work));
+    assertChangedOne(fixture.cancel(scope, work));
 
     assertThat(fixture.finish(claim, Exit.RETRY)).isEqualTo(NextState.CANCELED);
 
@@ -61,7 +61,7 @@ class CommandLeaseTest {
 
   @Test
   void cancel_waitsForAnOpenHandoff() throws Exception {
-    PermittedWork permitted = PermittedWork.create(fixture.store.database);
+    RunningJob permitted = RunningJob.create(fixture.store.database);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       permitted.run(
           fence ->
@@ -76,7 +76,7 @@ class CommandLeaseTest {
       assertThat(cancel).isNotDone();
       application.commit();
 
-      assertDone(cancel.get(300, TimeUnit.SECONDS));
+      assertChangedOne(cancel.get(300, TimeUnit.SECONDS));
       assertThat(fixture.store.state(permitted.id())).isEqualTo("leased");
       assertThat(fixture.store.isCancelRequested(permitted.id())).isTrue();
     }
@@ -85,8 +85,8 @@ class CommandLeaseTest {
   /** The row lock makes the caller's commit wait for a synchronous standby. */
   @Test
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
-    UUID work = fixture.workAt(At.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
-    String before = fixture.store.everythingOf(work);
+    UUID work = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
+    String before = fixture.store.snapshotOf(work);
     String unlocked =
         "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w"
             .formatted(work);
@@ -101,27 +101,27 @@ class CommandLeaseTest {
       application.commit();
       assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("1");
     }
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   /** Happens when two workers reconcile the same job concurrently. */
   @Test
   void repeatedReconciliation_isIdempotent() {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     var contract =
-        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+        OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
     AmbiguousWork claimed = fixture.claimForReconciliation(scope, work);
-    assertDone(fixture.reconcile(claimed, contract, Evidence.notApplied()));
-    String before = fixture.store.everythingOf(work);
+    assertChangedOne(fixture.reconcile(claimed, contract, Evidence.notApplied()));
+    String before = fixture.store.snapshotOf(work);
 
     assertThat(fixture.reconcile(claimed, contract, Evidence.notApplied()).refused()).isEmpty();
     assertRefused(
         fixture.reconcile(claimed, contract, Evidence.rejected("declined")),
         Problem.IDEMPOTENCY_CONFLICT);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
-    assertDone(fixture.reconcile(claimed, contract, Evidence.applied("sent")));
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
+    assertChangedOne(fixture.reconcile(claimed, contract, Evidence.applied("sent")));
   }
 
   @Test
@@ -155,7 +155,7 @@ class CommandLeaseTest {
     Claim before = fixture.lease(scope, work);
     fixture.finish(before, Exit.NO_EFFECT);
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.lease(scope, work).leaseGeneration())
         .isGreaterThan(before.leaseGeneration() + 1);
@@ -167,7 +167,7 @@ class CommandLeaseTest {
     return queue
         .scope(scope)
         .cancel(
-            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.MUCH_LATER),
+            OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF),
             work.toString());
   }
 

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +14,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.dispatch.Claim;
@@ -22,7 +22,7 @@ import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -43,7 +43,7 @@ class DisableScopeLockTest {
 
   private static final AuditInfo BANKRUPT = AuditInfo.reason("bankrupt").actor("olga");
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private static LeaseFixture fixture;
 
@@ -74,18 +74,18 @@ class DisableScopeLockTest {
 
   @Test
   void workOfADisabledScope_isStillResolvedAndCanceled() {
-    UUID sent = fixture.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    UUID unsent = fixture.workAt(At.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID sent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID unsent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.operator().disableScope(scope, BANKRUPT);
 
-    assertDone(
+    assertChangedOne(
         fixture.reconcile(
             fixture.claimForReconciliation(scope, sent), CONTRACT, Evidence.applied(null)));
-    assertDone(
+    assertChangedOne(
         fixture.reconcile(
             fixture.claimForReconciliation(scope, unsent), CONTRACT, Evidence.notApplied()));
     assertThat(fixture.store.state(unsent)).isEqualTo("suspended/scope_disabled");
-    assertDone(fixture.cancel(scope, unsent));
+    assertChangedOne(fixture.cancel(scope, unsent));
 
     assertThat(fixture.store.state(sent)).isEqualTo("succeeded");
     assertThat(fixture.store.state(unsent)).isEqualTo("canceled");
@@ -93,7 +93,7 @@ class DisableScopeLockTest {
 
   @Test
   void openHandoff_blocksDisablingAndIsReportedOnTimeout() throws Exception {
-    PermittedWork permitted = PermittedWork.create(fixture.store.database);
+    RunningJob permitted = RunningJob.create(fixture.store.database);
     String busy = permitted.scopeId();
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
@@ -109,7 +109,7 @@ class DisableScopeLockTest {
           .isInstanceOf(FenceException.class)
           .hasMessageStartingWith("DUR118")
           .hasMessageContaining("sessions [" + backend(application) + "]");
-      assertThat(permitted.read(PermittedWork.Row.DISPATCH, "state")).isEqualTo("leased");
+      assertThat(permitted.read(RunningJob.Row.DISPATCH, "state")).isEqualTo("leased");
 
       CompletableFuture<Long> disable =
           Background.supply(() -> fixture.operator().disableScope(busy, BANKRUPT));
@@ -125,14 +125,14 @@ class DisableScopeLockTest {
 
   @Test
   void scopeUnderConstantHandoffs_isDisabled() throws Exception {
-    PermittedWork first = PermittedWork.create(fixture.store.database);
+    RunningJob first = RunningJob.create(fixture.store.database);
     String busy = first.scopeId();
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger handoffs = new AtomicInteger();
     CountDownLatch underWay = new CountDownLatch(8);
     List<CompletableFuture<Void>> clients = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      PermittedWork own = PermittedWork.create(fixture.store.database, busy);
+      RunningJob own = RunningJob.create(fixture.store.database, busy);
       clients.add(Background.run(() -> handOffUntilDisabled(own, stop, handoffs, underWay)));
     }
     try {
@@ -148,7 +148,7 @@ class DisableScopeLockTest {
   }
 
   private static void handOffUntilDisabled(
-      PermittedWork work, AtomicBoolean stop, AtomicInteger handoffs, CountDownLatch underWay) {
+      RunningJob work, AtomicBoolean stop, AtomicInteger handoffs, CountDownLatch underWay) {
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
       connection.setAutoCommit(false);
       boolean refused = false;
@@ -165,7 +165,7 @@ class DisableScopeLockTest {
     }
   }
 
-  private static OperationResult<HandoffResult> handOff(PermittedWork work, Connection connection)
+  private static OperationResult<HandoffResult> handOff(RunningJob work, Connection connection)
       throws Exception {
     return work.run(
         fence ->

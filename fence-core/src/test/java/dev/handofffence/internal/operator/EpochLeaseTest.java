@@ -1,7 +1,7 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.fixture.OneDecision.TICKET;
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.TICKET;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +13,7 @@ import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.Outcomes;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.operator.WorkFilter;
 import java.sql.Connection;
 import java.time.Duration;
@@ -37,10 +37,10 @@ class EpochLeaseTest {
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "MANUAL_RESOLUTION"})
   void release_keepsTheLease(ProviderSafety safety) {
-    UUID work = fixture.workAt(At.LEASED, scope, safety);
+    UUID work = fixture.jobAt(Stage.LEASED, scope, safety);
     fixture.store.rotateEpoch();
 
-    assertDone(release(false));
+    assertChangedOne(release(false));
 
     assertThat(fixture.store.state(work)).isEqualTo("leased");
     fixture.store.expireLease(work);
@@ -56,7 +56,7 @@ class EpochLeaseTest {
     Claim old = fixture.lease(scope, work);
     Leases before = new Leases(fixture.store.identity(), old.leaseOwner());
     fixture.store.rotateEpoch();
-    assertDone(release(false));
+    assertChangedOne(release(false));
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
       assertThatThrownBy(

@@ -11,7 +11,7 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.operator.Reconciliations.Due;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReconciliationsTest {
 
   private static final WorkContract<String, String> DEFINITION =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private final LeaseFixture fixture = new LeaseFixture();
   private final String scope = Store.newScope();
@@ -71,7 +71,7 @@ class ReconciliationsTest {
   @Test
   void reconciliation_waitsForTheRetryDelayAndOneLease() throws SQLException {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
     assertThat(isPostponed(work)).isTrue();
     makeDue(work);
@@ -81,8 +81,8 @@ class ReconciliationsTest {
 
   @ParameterizedTest
   @EnumSource(names = {"READY", "LEASED", "SUSPENDED_FOR_CONTRACT"})
-  void unambiguousJob_isNotReconciled(At at) throws SQLException {
-    makeDue(fixture.workAt(at, scope, ProviderSafety.RECONCILE_BEFORE_RETRY));
+  void unambiguousJob_isNotReconciled(Stage stage) throws SQLException {
+    makeDue(fixture.jobAt(stage, scope, ProviderSafety.RECONCILE_BEFORE_RETRY));
 
     assertThat(reconciliations().find(dispatcher, 100)).isEmpty();
   }
@@ -163,7 +163,7 @@ class ReconciliationsTest {
   /** Creates an ambiguous job that is due for reconciliation. */
   private UUID due(String tenant) {
     UUID work =
-        fixture.workAt(At.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
+        fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
     makeDue(work);
     return work;
   }

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -8,12 +8,12 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
-import dev.handofffence.fixture.OneDecision;
+import dev.handofffence.fixture.OperatorCommands;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Exit;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -31,7 +31,7 @@ class ResolutionTest {
       RetryPolicy.maxAttempts(1).backoff(Duration.ofHours(1), Duration.ofHours(1));
 
   private static final WorkContract<String, String> CONTRACT =
-      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.MUCH_LATER);
+      OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private static LeaseFixture fixture;
 
@@ -59,7 +59,7 @@ class ResolutionTest {
   void applied_endsAsSucceededAlsoWithoutAResult(ProviderSafety safety, String kind) {
     UUID work = ambiguousJob(safety);
 
-    assertDone(submitEvidence(kind, work, Evidence.applied(null)));
+    assertChangedOne(submitEvidence(kind, work, Evidence.applied(null)));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(fixture.store.permits(work)).isEqualTo("applied");
@@ -74,7 +74,7 @@ class ResolutionTest {
     assertRefused("resolve", work, Evidence.applied(null), Problem.RESULT_INVALID);
     assertRefused("reconcile", work, Evidence.applied("sent"), Problem.EVIDENCE_REQUIRED);
 
-    assertDone(submitEvidence("resolve", work, Evidence.applied("sent")));
+    assertChangedOne(submitEvidence("resolve", work, Evidence.applied("sent")));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
     assertThat(result(work)).isEqualTo("sent");
@@ -87,7 +87,7 @@ class ResolutionTest {
     UUID work = fixture.store.write(scope, definition);
     fixture.finish(fixture.lease(scope, work), Exit.UNKNOWN);
 
-    assertDone(submitEvidence("resolve", work, Evidence.applied(null)));
+    assertChangedOne(submitEvidence("resolve", work, Evidence.applied(null)));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
@@ -96,7 +96,7 @@ class ResolutionTest {
   void resultOfAnotherFormat_isNoEvidence() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
     for (Object result : List.of(List.of(1), new byte[] {'1'})) {
-      OneDecision.assertRefused(
+      OperatorCommands.assertRefused(
           fixture.resolve(scope, work, Evidence.applied(result)), Problem.RESULT_INVALID);
     }
 
@@ -106,7 +106,7 @@ class ResolutionTest {
             "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
     ReconciliationWriter writer =
         new ReconciliationWriter(fixture.store.identity(), fixture.store.database.runtime());
-    OneDecision.assertRefused(
+    OperatorCommands.assertRefused(
         writer.record(
             fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),
         Problem.RESULT_INVALID);
@@ -120,7 +120,7 @@ class ResolutionTest {
   void notApplied_retriesUnlessResolutionIsManual(ProviderSafety safety, String state) {
     UUID work = ambiguousJob(safety);
 
-    assertDone(submitEvidence("resolve", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("resolve", work, Evidence.notApplied()));
 
     assertThat(fixture.store.state(work)).isEqualTo(state);
     assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
@@ -130,7 +130,7 @@ class ResolutionTest {
   @Test
   void retryAfterEvidence_hasTheNextAttemptNumber() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
 
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(2);
 
@@ -140,10 +140,10 @@ class ResolutionTest {
   @Test
   void manualResolution_isRetriedByCommandAlone() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
-    OneDecision.assertRefused(fixture.retry(scope, work), Problem.EVIDENCE_REQUIRED);
-    assertDone(submitEvidence("resolve", work, Evidence.notApplied()));
+    OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.EVIDENCE_REQUIRED);
+    assertChangedOne(submitEvidence("resolve", work, Evidence.notApplied()));
 
-    assertDone(fixture.retry(scope, work));
+    assertChangedOne(fixture.retry(scope, work));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(2);
@@ -153,7 +153,7 @@ class ResolutionTest {
   void notApplied_withoutAnAttemptLeftIsFailed() {
     UUID work = ambiguousJob(ProviderSafety.PROVIDER_KEYED);
 
-    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
 
     assertThat(fixture.store.state(work)).isEqualTo("failed");
     assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
@@ -162,10 +162,10 @@ class ResolutionTest {
   @Test
   void notApplied_carriesOutARequestedCancellation() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    assertDone(fixture.cancel(scope, work));
-    OneDecision.assertRefused(fixture.retry(scope, work), Problem.CANCELLATION_REQUESTED);
+    assertChangedOne(fixture.cancel(scope, work));
+    OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.CANCELLATION_REQUESTED);
 
-    assertDone(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
 
     assertThat(fixture.store.state(work)).isEqualTo("canceled");
   }
@@ -174,13 +174,13 @@ class ResolutionTest {
   @ParameterizedTest
   @CsvSource({"true, unresolved applied, succeeded", "false, no_effect no_effect, canceled"})
   void severalAmbiguousAttempts_areResolvedTogether(boolean applied, String permits, String state) {
-    UUID work = fixture.workAt(At.LEASED_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
-    assertDone(fixture.cancel(scope, work));
+    UUID work = fixture.jobAt(Stage.LEASED_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
+    assertChangedOne(fixture.cancel(scope, work));
     fixture.store.expireLease(work);
     fixture.settleLost(work);
     assertThat(fixture.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
 
-    assertDone(
+    assertChangedOne(
         submitEvidence("resolve", work, applied ? Evidence.applied(null) : Evidence.notApplied()));
 
     assertThat(fixture.store.permits(work)).isEqualTo(permits);
@@ -191,16 +191,16 @@ class ResolutionTest {
   void passedDeadline_leavesReconciliationOpen() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.passDeadline(work);
-    OneDecision.assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
+    OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
 
-    assertDone(submitEvidence("reconcile", work, Evidence.applied(null)));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.applied(null)));
 
     assertThat(fixture.store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   void unambiguousJob_refusesEvidence() {
-    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.NOT_AMBIGUOUS);
@@ -208,30 +208,31 @@ class ResolutionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"READY", "LEASED"})
-  void workThatIsRunningOrUnambiguous_isNotResolvedOrReleased(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.IDEMPOTENT);
+  void workThatIsRunningOrUnambiguous_isNotResolvedOrReleased(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.TRANSITION_REJECTED);
-    String before = fixture.store.everythingOf(work);
-    OneDecision.assertRefused(fixture.release(scope, work), Problem.TRANSITION_REJECTED);
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    String before = fixture.store.snapshotOf(work);
+    OperatorCommands.assertRefused(fixture.release(scope, work), Problem.TRANSITION_REJECTED);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void workThatHasEnded_isNotResolvedOrReleased(At at) {
-    UUID work = fixture.workAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void workThatHasEnded_isNotResolvedOrReleased(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.WORK_TERMINAL);
-    OneDecision.assertRefused(fixture.release(scope, work), Problem.WORK_TERMINAL);
+    OperatorCommands.assertRefused(fixture.release(scope, work), Problem.WORK_TERMINAL);
   }
 
   @Test
   void undecodableJob_canBeReleased() {
-    UUID work = fixture.workAt(At.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work =
+        fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
 
-    assertDone(fixture.release(scope, work));
+    assertChangedOne(fixture.release(scope, work));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(1);
@@ -243,8 +244,8 @@ class ResolutionTest {
         safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
     UUID work =
         fixture.store.write(
-            scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.MUCH_LATER));
-    return fixture.takeTo(At.SUSPENDED_AMBIGUOUS, scope, work);
+            scope, OperatorFixture.definition(safety, mayBeRepeated ? ONCE : Store.LONG_BACKOFF));
+    return fixture.advanceTo(Stage.SUSPENDED_AMBIGUOUS, scope, work);
   }
 
   private CommandResult submitEvidence(String kind, UUID work, Evidence<String> evidence) {
@@ -256,15 +257,15 @@ class ResolutionTest {
   private void assertRefused(String kind, UUID work, Evidence<String> evidence, Problem problem) {
     AmbiguousWork claimed =
         kind.equals("resolve") ? null : fixture.claimForReconciliation(scope, work);
-    String before = fixture.store.everythingOf(work);
+    String before = fixture.store.snapshotOf(work);
 
-    OneDecision.assertRefused(
+    OperatorCommands.assertRefused(
         claimed == null
             ? fixture.resolve(scope, work, evidence)
             : fixture.reconcile(claimed, CONTRACT, evidence),
         problem);
 
-    assertThat(fixture.store.everythingOf(work)).isEqualTo(before);
+    assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
 
   private static String result(UUID work) {

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.soak;
 
-import static dev.handofffence.fixture.OneDecision.about;
+import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -157,7 +157,7 @@ final class Chaos {
           context.enqueuedJobs.get(count - 1 - random.nextInt(Math.min(count, 60)));
       AuditInfo unwanted =
           AuditInfo.reason("unwanted").actor("chaos").commandId("chaos-" + newId());
-      Retries.retry(() -> context.cancel(about(chosen.scope(), chosen.work()), unwanted));
+      Retries.retry(() -> context.cancel(jobFilter(chosen.scope(), chosen.work()), unwanted));
     }
   }
 

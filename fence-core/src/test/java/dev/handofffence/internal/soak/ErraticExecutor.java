@@ -13,7 +13,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.fixture.Ledger;
-import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.fixture.ProviderClient;
 import java.io.Serial;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -31,7 +31,7 @@ import org.jooq.DSLContext;
 record ErraticExecutor(
     WorkContract<String, String> contract,
     DataSource database,
-    ProviderLine provider,
+    ProviderClient provider,
     WorkerFaults mishaps,
     long seed)
     implements WorkExecutor<String, String>,
@@ -49,11 +49,12 @@ record ErraticExecutor(
 
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
-    String begun = provider.begin(work);
+    String startMarker = provider.begin(work);
     mishaps.inject(100);
     mishaps.hang(1_000);
     // java.util.Random starts with similar values for similar seeds.
-    var random = new SplittableRandom(seed ^ begun.hashCode() * 31L ^ work.payload().hashCode());
+    var random =
+        new SplittableRandom(seed ^ startMarker.hashCode() * 31L ^ work.payload().hashCode());
     double luck = random.nextDouble();
     randomDelay(random, 5);
     if (luck < 0.08) {
@@ -64,8 +65,8 @@ record ErraticExecutor(
     throwIf(luck < 0.13, "before the handoff");
     WorkExit<String> exit =
         random.nextBoolean()
-            ? handOffAndSend(work, begun, luck, random)
-            : handOffThenSend(work, begun, luck, random);
+            ? handOffAndSend(work, startMarker, luck, random)
+            : handOffThenSend(work, startMarker, luck, random);
     return luck < 0.25 && exit instanceof WorkExit.Succeeded<String>
         ? WorkExit.ambiguous("no_answer")
         : exit;
@@ -76,7 +77,7 @@ record ErraticExecutor(
    * duplicate effect.
    */
   private WorkExit<String> handOffAndSend(
-      WorkContext<String, String> work, String begun, double luck, SplittableRandom random) {
+      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random) {
     return work.handOff(
             tx ->
                 tx.connectionResult(
@@ -86,30 +87,30 @@ record ErraticExecutor(
                           connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
-        .thenSend(key -> send(work, begun, luck, random));
+        .thenSend(key -> send(work, startMarker, luck, random));
   }
 
   /** Performs the steps of {@code thenSend} manually. */
   private WorkExit<String> handOffThenSend(
-      WorkContext<String, String> work, String begun, double luck, SplittableRandom random)
+      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random)
       throws Exception {
     Optional<WorkExit<String>> refused = handOff(work, random);
     if (refused.isPresent()) {
       return refused.get();
     }
     work.cancellation().throwIfCancelled();
-    return WorkExit.succeeded(send(work, begun, luck, random));
+    return WorkExit.succeeded(send(work, startMarker, luck, random));
   }
 
   private String send(
-      WorkContext<String, String> work, String begun, double luck, SplittableRandom random)
+      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random)
       throws Exception {
     randomDelay(random, 5);
     if (luck < 0.17) {
       throw new NotSentException();
     }
     work.cancellation().throwIfCancelled();
-    provider.send(work, begun, luck > 0.20);
+    provider.send(work, startMarker, luck > 0.20);
     randomDelay(random, 5);
     throwIf(luck < 0.22, "after the provider");
     return "sent";
@@ -162,7 +163,7 @@ record ErraticExecutor(
       throws Exception {
     mishaps.inject(10);
     mishaps.hang(100);
-    if (provider.knows(work)) {
+    if (provider.hasEffect(work)) {
       return Evidence.applied("seen");
     }
     return isHandedOff(work) ? Evidence.unknown() : Evidence.notApplied();

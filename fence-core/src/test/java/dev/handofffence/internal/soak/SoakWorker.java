@@ -7,7 +7,7 @@ import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.fixture.ProviderLine;
+import dev.handofffence.fixture.ProviderClient;
 import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.worker.Worker;
@@ -35,7 +35,7 @@ final class SoakWorker {
 
   private final String url;
   private final StoreIdentity store;
-  private final ProviderLine provider;
+  private final ProviderClient provider;
   private final long seed;
   private final int deployment;
   private final WorkerFaults mishaps;
@@ -43,7 +43,7 @@ final class SoakWorker {
   private SoakWorker(String[] arguments) {
     this.url = arguments[0];
     this.store = StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
-    this.provider = new ProviderLine(Integer.parseInt(arguments[3]));
+    this.provider = new ProviderClient(Integer.parseInt(arguments[3]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
     this.mishaps = new WorkerFaults(seed);
@@ -52,7 +52,7 @@ final class SoakWorker {
   /** Arguments: URL, store id, epoch, port of the provider, worker id, seed, deployment. */
   public static void main(String[] arguments) throws InterruptedException {
     CountDownLatch asked = new CountDownLatch(1);
-    ChildJvm.endWithParent(asked::countDown);
+    ChildJvm.exitWithParent(asked::countDown);
     try (var worker =
         new SoakWorker(arguments)
             .worker()
@@ -82,7 +82,7 @@ final class SoakWorker {
         .concurrency(EXECUTORS)
         .register(
             Arrays.stream(ProviderSafety.values())
-                .map(safety -> SoakWork.definition(safety, deployment))
+                .map(safety -> SoakContracts.definition(safety, deployment))
                 .map(work -> new ErraticExecutor(work, application, provider, mishaps, seed))
                 .toArray(ErraticExecutor[]::new));
   }

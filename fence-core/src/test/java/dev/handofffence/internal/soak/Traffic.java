@@ -69,7 +69,7 @@ final class Traffic {
     String name = "notice-" + ++made;
     ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
     WorkRequest<String, String> request =
-        SoakWork.definition(safety, context.deployment())
+        SoakContracts.definition(safety, context.deployment())
             .request(name, name)
             .priority(random.nextInt(10));
     return switch (random.nextInt(10)) {

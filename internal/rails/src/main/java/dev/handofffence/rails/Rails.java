@@ -17,12 +17,12 @@ final class Rails {
   static final String POOLED_TESTS =
       "HandoffCallTest,HandoffOutcomeTest,RefusalOrderTest,SqlStateTest,JobIdentityTest,"
           + "RunOnceExitTest,RunOnceFenceTest,RunOnceTest,RunOnceTokenTest,ClaimRaceTest,StoppedRunTest,"
-          + "WorkerLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
+          + "ConnectionLossTest,ContractTest,TransitionTest,OutcomeRecordingTest,OverdueTest,ShopTest,"
           + "TenantsTest,WorkerWakeTest#workerWithoutNotifications_polls,"
           + "!StoppedRunTest#otherIsolationLevel_doesNothing,"
           + "!StoppedRunTest#failedRun_keepsTheSlotsOfRunningAttempts,"
-          + "!WorkerLossTest#readOnlyServer_causesAReconnect,"
-          + "!WorkerLossTest#close_succeedsDuringAnOutage";
+          + "!ConnectionLossTest#readOnlyServer_causesAReconnect,"
+          + "!ConnectionLossTest#close_succeedsDuringAnOutage";
 
   private static final Versions VERSIONS = Versions.read();
 

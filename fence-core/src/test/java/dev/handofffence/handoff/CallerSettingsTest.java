@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CapturedLog;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The fence preserves the caller's connection and session settings. */
-class CallersSettingsTest extends HandoffFixture {
+class CallerSettingsTest extends HandoffFixture {
 
   private static final List<String> TIMEOUTS =
       List.of("lock_timeout", "statement_timeout", "idle_in_transaction_session_timeout");
@@ -58,10 +58,10 @@ class CallersSettingsTest extends HandoffFixture {
   }
 
   private String logOfTwoHandoffs() throws Exception {
-    WorkQueue queue = PermittedWork.queue(database).build();
+    WorkQueue queue = RunningJob.queue(database).build();
     try (CapturedLog log = CapturedLog.start()) {
       for (int call = 0; call < 2; call++) {
-        work = PermittedWork.create(database, queue);
+        work = RunningJob.create(database, queue);
         callFence((tx, token) -> true).orElseThrow();
       }
       return log.text();

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A scope with a large or high-priority backlog does not starve other scopes. */
 @Timeout(300)
-class FairDiscoveryTest {
+class FairSchedulingTest {
 
   private static final int FLOOD = 2_000;
   private static final String QUIET = "quiet";
@@ -48,7 +48,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(16, Duration.ofMinutes(5));
 
-    assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).allMatch(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -60,7 +60,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
-    assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -73,7 +73,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(16, Duration.ofMinutes(5));
 
-    assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).allMatch(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -101,7 +101,7 @@ class FairDiscoveryTest {
 
     IntStream.range(0, 40).forEach(n -> worker.runOnce(4, Duration.ofMinutes(5)));
 
-    assertThat(quiet).allMatch(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).allMatch(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -118,7 +118,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(40, Duration.ofMinutes(5));
 
-    assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -137,7 +137,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(8, Duration.ofMinutes(5));
 
-    assertThat(quiet).matches(FairDiscoveryTest::hasSucceeded);
+    assertThat(quiet).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @Test
@@ -149,7 +149,7 @@ class FairDiscoveryTest {
 
     worker.runOnce(2, Duration.ofMinutes(5));
 
-    assertThat(urgent).matches(FairDiscoveryTest::hasSucceeded);
+    assertThat(urgent).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @ParameterizedTest
@@ -163,7 +163,7 @@ class FairDiscoveryTest {
 
     whileLocked(head, () -> worker.runOnce(400, Duration.ofMinutes(5)));
 
-    assertThat(behind).matches(FairDiscoveryTest::hasSucceeded);
+    assertThat(behind).matches(FairSchedulingTest::hasSucceeded);
   }
 
   @Test

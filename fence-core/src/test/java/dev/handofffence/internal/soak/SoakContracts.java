@@ -13,9 +13,9 @@ import java.util.Locale;
  * One contract per provider safety, with short leases and retry delays. Each deployment changes the
  * policies and writes payloads that earlier deployments cannot decode.
  */
-final class SoakWork {
+final class SoakContracts {
 
-  private SoakWork() {}
+  private SoakContracts() {}
 
   static WorkContract<String, String> definition(ProviderSafety safety, int deployment) {
     return WorkContract.of(

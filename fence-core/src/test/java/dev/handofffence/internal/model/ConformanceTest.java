@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks that the library and the model produce the same rows and results after each step. Set
  * {@code -Dmodel.steps=5} for longer histories and {@code -Dmodel.seed=N} to reproduce one.
  */
-class LibraryTest {
+class ConformanceTest {
 
   private static final int STEPS = Integer.getInteger("model.steps", 3);
   private static final int LONG = Integer.getInteger("model.long", 100);

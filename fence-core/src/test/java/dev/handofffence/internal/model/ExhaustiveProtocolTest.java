@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks the model with all features enabled. Visits millions of states and takes minutes. */
 @Tag("scale")
 @Timeout(value = 1, unit = TimeUnit.DAYS)
-class WholeProtocolTest {
+class ExhaustiveProtocolTest {
 
   static Stream<Setup> whole() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)

@@ -8,7 +8,7 @@ import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.PermittedWork;
+import dev.handofffence.fixture.RunningJob;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * A fence is valid only while its executor runs. Otherwise it refuses with DUR120 without using the
  * connection.
  */
-class InvocationLifeTest extends HandoffFixture {
+class InvocationLifecycleTest extends HandoffFixture {
 
   @Test
   void fence_isInactiveAfterTheExecutorReturned_onEveryThread() throws Exception {
@@ -64,7 +64,7 @@ class InvocationLifeTest extends HandoffFixture {
 
   private void assertInactiveInAnotherExecutor(HandoffFence fence) throws Exception {
     FutureTask<Boolean> check = new FutureTask<>(() -> assertInactive(fence), true);
-    PermittedWork.create(database).finishAfter(check);
+    RunningJob.create(database).finishAfter(check);
     check.get();
   }
 
@@ -99,7 +99,7 @@ class InvocationLifeTest extends HandoffFixture {
         new FutureTask<>(
             () -> Background.start(() -> callFence((tx, token) -> true)).result().orElseThrow());
 
-    PermittedWork.create(database).finishAfter(call);
+    RunningJob.create(database).finishAfter(call);
 
     assertThat(call.get().handoffPrepared()).isTrue();
     assertAllLocked();

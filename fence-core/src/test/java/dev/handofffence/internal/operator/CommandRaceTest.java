@@ -1,7 +1,7 @@
 package dev.handofffence.internal.operator;
 
-import static dev.handofffence.fixture.OneDecision.assertDone;
-import static dev.handofffence.fixture.OneDecision.assertRefused;
+import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
+import static dev.handofffence.fixture.OperatorCommands.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
@@ -11,7 +11,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.OperatorFixture.At;
+import dev.handofffence.operator.OperatorFixture.Stage;
 import java.sql.Connection;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Commands are evaluated against the state after their locks are acquired. */
-class DecisionRacesTest {
+class CommandRaceTest {
 
   private static LeaseFixture fixture;
 
@@ -54,14 +54,14 @@ class DecisionRacesTest {
                 .formatted(work),
             () -> fixture.cancel(scope, work));
 
-    assertDone(result);
+    assertChangedOne(result);
     assertThat(fixture.store.state(work)).isEqualTo("leased");
     assertThat(fixture.store.isCancelRequested(work)).isTrue();
   }
 
   @Test
   void workOfAScopeThatIsDisabledMeanwhile_isNotRetried() throws Exception {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult result =
         whileItWaitsFor(
@@ -77,7 +77,7 @@ class DecisionRacesTest {
   /** Otherwise stale evidence could be applied to a later attempt. */
   @Test
   void workThatChangedMeanwhile_isLeftAlone() throws Exception {
-    UUID work = fixture.workAt(At.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult result =
         whileItWaitsFor(

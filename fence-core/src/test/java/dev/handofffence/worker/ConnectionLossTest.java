@@ -24,7 +24,7 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 
 /** A worker recovers from lost database connections. */
 @Timeout(300)
-class WorkerLossTest {
+class ConnectionLossTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
@@ -32,7 +32,7 @@ class WorkerLossTest {
   @Test
   void terminatedSessions_areReplaced() {
     Worker.Builder builder = newWorker(store.database.runtime(), store.database.dispatcher());
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
       assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
     }
@@ -43,7 +43,7 @@ class WorkerLossTest {
     try (HikariDataSource runtimePool = pool(DurableDatabase.RUNTIME, 8);
         HikariDataSource dispatcherPool = pool(DurableDatabase.DISPATCHER, 1)) {
       Worker.Builder builder = newWorker(runtimePool, dispatcherPool);
-      try (Worker worker = WorkerFixture.quick(builder).start()) {
+      try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
       }
     }
@@ -53,7 +53,7 @@ class WorkerLossTest {
   void close_succeedsDuringAnOutage() {
     GatedConnections connections = new GatedConnections(store.database.runtime(), name -> true);
     Worker.Builder builder = newWorker(connections, store.database.dispatcher());
-    Worker worker = WorkerFixture.quick(builder).start();
+    Worker worker = WorkerFixture.fastPolling(builder).start();
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     connections.refuseWith(new SQLException("down", "08006"));
     WorkerFixture.killSessions(store);
@@ -83,7 +83,7 @@ class WorkerLossTest {
           }
         };
     Worker.Builder builder = newWorker(store.database.runtime(), dispatcher);
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
       broken.set(false);
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
@@ -94,7 +94,7 @@ class WorkerLossTest {
   @Test
   void readOnlyServer_causesAReconnect() {
     Worker.Builder builder = newWorker(store.database.runtime(), store.database.dispatcher());
-    try (Worker worker = WorkerFixture.quick(builder).start()) {
+    try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       setReadOnly("on"); // simulates a primary that was demoted in a failover
       WorkerFixture.killSessions(store);
@@ -110,7 +110,7 @@ class WorkerLossTest {
   void networkThatBreaks_isReconnected() {
     try (WireProxy proxy = store.database.proxy()) {
       Worker.Builder builder = newWorker(proxy);
-      try (Worker worker = WorkerFixture.quick(builder).start()) {
+      try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
         WireFault discovery = proxy.cut(WirePoint.before(sql -> sql.contains("with recursive")));
         WireFault heartbeat = proxy.cut(WirePoint.after("LISTEN durable_work"));
@@ -128,7 +128,7 @@ class WorkerLossTest {
   void halfOpenConnection_timesOut() {
     try (WireProxy proxy = store.database.proxy()) {
       Worker.Builder builder = newWorker(proxy);
-      try (Worker worker = WorkerFixture.quick(builder).start()) {
+      try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
         try (WireFault silence =
             proxy.hold(WirePoint.after(sql -> sql.contains("with recursive")))) {
