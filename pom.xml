@@ -11,7 +11,7 @@
   <packaging>pom</packaging>
 
   <name>Handoff Fence</name>
-  <description>Exclusive authority over an external effect, decided inside the application's own PostgreSQL transaction.</description>
+  <description>A PostgreSQL job queue with a transactional check before each external effect.</description>
   <url>${release.url}</url>
   <inceptionYear>2026</inceptionYear>
   <licenses>
@@ -70,7 +70,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <!-- Fixes every timestamp inside the jars, so that the same commit gives the same bytes. -->
+    <!-- A fixed timestamp for jar entries, which makes builds reproducible. -->
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
     <assertj.version>3.27.7</assertj.version>
@@ -120,7 +120,7 @@
 
     <nullaway.jspecify>false</nullaway.jspecify><!-- true in the profile jdk25 -->
     <errorprone.args>-XepExcludedPaths:.*/target/generated-sources/.*</errorprone.args>
-    <!-- Generated records accept null wherever a column does; only hand-written code is held to @NullMarked. -->
+    <!-- Generated records accept null wherever a column does; only hand-written code is checked for nullness. -->
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.handofffence -XepOpt:NullAway:UnannotatedSubPackages=dev.handofffence.generated.tables,dev.handofffence.shop.db -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify}</nullaway.args>
     <!-- Compiler arguments that enable Error Prone. -proc:none is the placeholder for "disabled"; -Pfull also checks test sources. -->
     <errorprone.main>-Xplugin:ErrorProne ${errorprone.args} ${nullaway.args}</errorprone.main>
@@ -360,7 +360,7 @@
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- Left out: processing (Error Prone claims no annotation), classfile (annotations of libraries that are
+              <!-- Disabled: processing (Error Prone claims no annotation), classfile (annotations of libraries that are
                    absent on purpose), requires-automatic (pgjdbc is an automatic module). -->
               <arg>-Xlint:all,-processing,-classfile,-requires-automatic</arg>
               <arg>-Werror</arg>

@@ -11,7 +11,7 @@
 
   <artifactId>consumer-it</artifactId>
   <name>Handoff Fence: example application</name>
-  <description>A shop that charges cards, built on the published artifacts alone; not published itself.</description>
+  <description>An example shop that depends only on the published artifacts; not published.</description>
 
   <dependencies>
     <dependency>
@@ -46,7 +46,7 @@
       <artifactId>fence-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency><!-- with jooq-codegen, for the test of the getting-started page -->
+    <dependency><!-- Needed, with jooq-codegen, to test the getting-started guide. -->
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-codegen</artifactId>
       <version>${project.version}</version>

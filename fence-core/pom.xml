@@ -59,7 +59,7 @@
       <artifactId>jakarta.xml.bind-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <dependency><!-- pgjdbc's classes carry its annotations; javac warns about them when it is absent -->
+    <dependency><!-- Provides the annotations on pgjdbc's classes; javac warns if they are missing. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
@@ -75,7 +75,7 @@
       <artifactId>flyway-database-postgresql</artifactId>
       <optional>true</optional>
     </dependency>
-    <dependency><!-- Jackson 2 reads and writes Optional and java.time with these two, Jackson 3 by itself -->
+    <dependency><!-- Jackson 2 needs these two modules for Optional and java.time. Jackson 3 has built-in support. -->
       <groupId>com.fasterxml.jackson.datatype</groupId>
       <artifactId>jackson-datatype-jdk8</artifactId>
       <scope>test</scope>
@@ -194,8 +194,8 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Tests reach into internal packages and use libraries that the module does not read: they are compiled and
-           run on the class path. consumer-it runs the packed jars on the module path. -->
+      <!-- Tests access internal packages and use libraries that the module does not read: they are compiled and
+           run on the class path. consumer-it runs the packaged jars on the module path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -12,7 +12,7 @@
   <!-- Must not depend on other modules: Maven cannot resolve them during generate-sources. -->
   <artifactId>fence-generated</artifactId>
   <name>Handoff Fence: generated types</name>
-  <description>jOOQ types of the schema "durable", generated from db/migrations; for fence-core alone.</description>
+  <description>jOOQ types of the schema "durable", generated from db/migrations; internal to fence-core.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -48,7 +48,7 @@
 
   <build>
     <plugins>
-      <!-- The generator of fence-codegen. Its source goes into the configuration of jOOQ, which compiles it, because Maven
+      <!-- Passes the source of the fence-codegen generator to jOOQ, which compiles it. This is needed because Maven
            cannot resolve a module of the same build at generate-sources. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -81,7 +81,7 @@
       <plugin>
         <groupId>org.jooq</groupId>
         <artifactId>jooq-codegen-maven</artifactId>
-        <!-- dependencyManagement does not reach the dependencies of plugins: versions and exclusion again. -->
+        <!-- Repeats the versions and the exclusion, because dependencyManagement does not apply to plugins. -->
         <dependencies>
           <dependency>
             <groupId>org.flywaydb</groupId>

@@ -35,7 +35,7 @@ CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at);
 COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
 COMMENT ON COLUMN durable.schedule.expression IS 'A cron expression, or an ISO 8601 duration if zone is empty.';
 COMMENT ON COLUMN durable.schedule.declared IS 'Only workers that declare this name fire the schedule.';
-COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing plans no earlier run.';
+COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
 COMMENT ON COLUMN durable.schedule.next_label IS 'The planned time in the job key. It is stored because time zone data can differ between workers.';
 COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
 COMMENT ON COLUMN durable.schedule.clock_offset IS 'Time that the test kit has simulated. Calendar times cannot be shifted like other timestamps.';
@@ -61,8 +61,8 @@ WHERE s.disabled_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all enabled scopes, without payloads. For operators.';
 
--- A run that was planned before a failover, restore or epoch rotation may have had a job that was lost. This marks the
--- new job as mark_ambiguous() would have marked the lost one.
+-- If a run was planned before a failover, restore or epoch rotation, its job may have been enqueued and then lost. This
+-- function marks the new job as ambiguous, as mark_ambiguous() would have done for the lost job.
 CREATE FUNCTION durable.mark_repeated_run(scope bigint, job uuid, planned timestamptz) RETURNS void
     LANGUAGE plpgsql
     SECURITY DEFINER

@@ -20,7 +20,7 @@ CREATE TABLE durable.attempt_rollup
 
 COMMENT ON TABLE durable.attempt_rollup IS 'The number of attempts per time bucket, contract and cause, in all scopes.';
 COMMENT ON COLUMN durable.attempt_rollup.minutes IS 'The length of the bucket.';
-COMMENT ON COLUMN durable.attempt_rollup.first_at IS 'Since when the cause has recurred without a 15-minute gap. May precede the bucket.';
+COMMENT ON COLUMN durable.attempt_rollup.first_at IS 'The first occurrence since the last gap of 15 minutes. May precede the bucket.';
 
 CREATE TABLE durable.backlog_sample
 (
@@ -31,7 +31,7 @@ CREATE TABLE durable.backlog_sample
     CONSTRAINT backlog_sample_pk PRIMARY KEY (minutes, bucket, contract_name)
 );
 
-COMMENT ON TABLE durable.backlog_sample IS 'The largest sample of queued and retrying jobs per time bucket. The empty name has the total.';
+COMMENT ON TABLE durable.backlog_sample IS 'The largest sample of queued and retrying jobs per time bucket. An empty contract name marks the total.';
 
 CREATE VIEW durable.current_bucket WITH (security_invoker = true) AS
 SELECT minutes,
@@ -91,7 +91,7 @@ BEGIN
 END
 $$;
 
--- Only the first call in each minute counts the jobs, however many workers there are.
+-- Only the first call in each minute counts the jobs, regardless of the number of workers.
 CREATE FUNCTION durable.sample_backlog() RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp

@@ -127,7 +127,7 @@ COMMENT ON COLUMN durable.worker.idle_until IS
 
 CREATE INDEX worker_idle_until_idx ON durable.worker (idle_until) WHERE idle_until IS NOT NULL;
 
--- A row is updated only when the job fails, is canceled, is retried by an operator or is purged.
+-- A row is updated only when the job fails, is canceled, is retried by an operator, or is purged or erased.
 CREATE TABLE durable.work
 (
     enqueued_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
@@ -216,9 +216,9 @@ COMMENT ON COLUMN durable.dispatch.due_at IS 'The earliest start of a ready job,
 COMMENT ON COLUMN durable.dispatch.not_before IS
     'The start time requested by a delay, runAt, reschedule or snooze. Unlike due_at, it survives suspension.';
 COMMENT ON COLUMN durable.dispatch.retry_until IS
-    'The end of the retry budget. Null until an attempt fails. Transitions extend it by the time that the job only waited.';
+    'The end of the retry budget. Null until an attempt fails. Transitions extend it by the time that the job spent waiting.';
 COMMENT ON COLUMN durable.dispatch.repeat_until IS
-    'No attempt of an ambiguous job starts at or after this time, because the provider may forget the key before it ends.';
+    'No attempt of an ambiguous job starts at or after this time, because the provider may forget the key during the attempt.';
 COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'When the next reconciliation of a suspended job is due.';
 COMMENT ON COLUMN durable.dispatch.revision IS 'Incremented by every change except a lease renewal.';
 COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token. Incremented by every claim and never reset.';
@@ -227,7 +227,7 @@ COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
     'Leases that expired without an outcome. The first 100 do not count as attempts.';
 COMMENT ON COLUMN durable.dispatch.decode_failure_count IS 'Consecutive failures to decode the payload or create the executor.';
 COMMENT ON COLUMN durable.dispatch.probe IS 'The last claim tests a half-open circuit, so its failure uses no attempt.';
-COMMENT ON COLUMN durable.dispatch.has_outcome IS 'The end of a lease must consult the outcome table.';
+COMMENT ON COLUMN durable.dispatch.has_outcome IS 'Whether the outcome table must be checked when the lease ends.';
 COMMENT ON COLUMN durable.dispatch.confirmed IS 'The effect is known to have happened. The job succeeds when its lease ends.';
 COMMENT ON COLUMN durable.dispatch.rank IS
     '9 minus the priority. The lowest rank runs first, so all index columns are ascending.';
@@ -347,9 +347,9 @@ CREATE TABLE durable.attempt_error
 COMMENT ON TABLE durable.attempt_error IS 'Exceptions thrown by application code. Messages and stack traces are application data.';
 COMMENT ON COLUMN durable.attempt_error.source IS 'One of attempt, callback and reconciler.';
 COMMENT ON COLUMN durable.attempt_error.number IS 'The lease generation of an attempt, or the number of a callback or reconciler call.';
-COMMENT ON COLUMN durable.attempt_error.slot IS 'The number, capped so that endless failures overwrite the latest row.';
+COMMENT ON COLUMN durable.attempt_error.slot IS 'Equals number up to a maximum, after which new errors overwrite the last row.';
 
--- Every way of finishing a job deletes its dispatch row, so this trigger covers them all.
+-- A job's dispatch row is deleted whenever the job finishes, so one trigger covers all final states.
 CREATE FUNCTION durable.insert_completion_event() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -366,7 +366,7 @@ CREATE TRIGGER dispatch_completion_event_trg
     AFTER DELETE ON durable.dispatch
     FOR EACH ROW WHEN (OLD.notify_on_completion) EXECUTE FUNCTION durable.insert_completion_event();
 
--- History that cannot be derived from other tables: suspensions, operator commands and late outcomes.
+-- History that cannot be derived from other tables: suspensions, commands, late outcomes, conflicts and failovers.
 CREATE TABLE durable.work_event
 (
     recorded_at      timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),

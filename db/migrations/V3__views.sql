@@ -45,7 +45,7 @@ FROM durable.work w
          LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id;
 
 COMMENT ON VIEW durable.work_state IS
-    'The state of each job: from dispatch if unfinished, otherwise work.final_state, otherwise succeeded.';
+    'The state of each job: from dispatch while unfinished, then from work.final_state, where null means succeeded.';
 
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
@@ -83,7 +83,7 @@ WHERE w.final_state IS NOT NULL
   AND w.payload IS NOT NULL;
 
 COMMENT ON VIEW durable.work_history IS
-    'The history of each job, derived from work, permit and work_event. Order by recorded_at, lease_generation, step.';
+    'The history of each job, from work, permit, handoff, work_event and attempt_error. Order by recorded_at, lease_generation, step.';
 
 -- A call is counted before it runs, so the error of the previous call still applies while the next one is running.
 CREATE VIEW durable.failing_call WITH (security_invoker = true) AS

@@ -1,5 +1,5 @@
--- The purge functions. Each call processes one batch in one scope and returns a cursor. Job ids are time-ordered, so a
--- range scan skips jobs that are too recent.
+-- The retention and erasure functions. Jobs are purged one batch and one scope at a time, using a cursor. Job ids are
+-- time-ordered, so a range scan skips jobs that are too recent.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
 CREATE FUNCTION durable.first_id_at(instant timestamptz) RETURNS uuid

@@ -2,8 +2,8 @@
 -- A migration that adds a privilege replaces this view. Keep one row per object and privilege, sorted by object.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 
--- Unlike a table of role names, a privilege follows a renamed role. Unlike a table privilege, a column privilege cannot
--- come from GRANT ON ALL TABLES or from default privileges.
+-- Column privileges on this view record which role provides each service. They survive the renaming of a role, and cannot
+-- be granted accidentally by GRANT ON ALL TABLES or by default privileges.
 CREATE VIEW durable.service_role WITH (security_invoker = true) AS
 SELECT true AS dispatcher, true AS runtime, true AS operator, true AS retention, true AS viewer;
 

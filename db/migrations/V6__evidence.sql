@@ -19,7 +19,7 @@ CREATE TABLE durable.outcome
 
 COMMENT ON TABLE durable.outcome IS 'Outcomes from webhooks, late attempts and late reconcilers. Written under the work and dispatch locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
-COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that the outcome concerns, or 0 if that was unknown on arrival.';
+COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that the outcome applies to, or 0 if that was unknown on arrival.';
 COMMENT ON COLUMN durable.outcome.reference IS 'The id of the operation at the provider.';
 
 CREATE TABLE durable.conflict
@@ -72,7 +72,7 @@ END
 $$;
 
 COMMENT ON FUNCTION durable.early_outcome(bigint, uuid, text) IS
-    'The first success of a job, or else the rejection of the given operation. A null operation matches a rejection of no known attempt.';
+    'The first success of a job, or else the rejection of the given operation. A null operation matches a rejection whose attempt is unknown.';
 
 ALTER TABLE durable.outcome ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.outcome

@@ -117,9 +117,10 @@ END
 $$;
 
 -- Marks the jobs that could have run as ambiguous, and suspends the ready ones that are not safe to repeat. Leases stay
--- valid. Revisions and lease generations skip ahead, so that a lost one is not reused. The ambiguity of a job of an older
+-- valid. Revisions and lease generations skip ahead, so that lost values are not reused. The ambiguity of a job of an older
 -- epoch is not attributed to the failover, because a restore may also have caused it.
--- A lost retry command can have ended a retry delay at any time after the last attempt. not_before preserves that delay.
+-- A job that is waiting for a retry is marked too, because a lost retry command may have started it early. Its retry
+-- delay is preserved in not_before.
 CREATE FUNCTION durable.mark_ambiguous(id integer, detected timestamptz, leased_only boolean) RETURNS bigint
     LANGUAGE sql
     SET search_path = pg_catalog, pg_temp
@@ -215,7 +216,8 @@ $$;
 COMMENT ON FUNCTION durable.check_server() IS
     'Recovers from a pending failover. Called at the start of every transaction that claims a job or concludes that nothing was sent.';
 
--- After a failover, a new job may repeat one that ran and was lost. Both have the same provider key, so a reconciler can tell.
+-- After a failover, a new job may repeat one that ran and was lost. Both have the same provider key, so a reconciler can
+-- detect the earlier effect.
 CREATE FUNCTION durable.reconcile_new_jobs() RETURNS trigger
     LANGUAGE plpgsql
     SECURITY DEFINER
@@ -288,7 +290,7 @@ BEGIN
         SELECT d.scope_key, d.work_id,
                d.reason IN ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution') AND d.due_at >= mark.at AS resumes
         FROM durable.dispatch d,
-             -- The job may have been passed on from an earlier failover.
+             -- An earlier failover may have marked the job first.
              LATERAL (SELECT least(detected, min(e.recorded_at)) AS at
                       FROM durable.work_event e
                       WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark

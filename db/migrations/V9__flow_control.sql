@@ -1,4 +1,4 @@
--- Flow control: pauses, provider limits, circuit breakers and Retry-After holds. Waiting jobs are never written.
+-- Flow control: pauses, provider limits, circuit breakers and Retry-After holds. None of them updates waiting jobs.
 --
 -- A claim calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. These are
 -- functions because limits span scopes, and because state must be read in a statement after its lock is acquired.
@@ -51,7 +51,7 @@ CREATE TABLE durable.provider_state
 
 COMMENT ON TABLE durable.provider_state IS 'The token bucket, hold and circuit of a provider, or of one scope within it.';
 COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, an operator''s override of the declared limit.';
-COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens that were missing from the bucket at charged_at.';
+COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
 COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
 COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
 
@@ -185,7 +185,7 @@ BEGIN
 END
 $$;
 
--- Distributes max_jobs among the given partitions, one job per turn, within all limits. Returns a row per partition and
+-- Distributes max_jobs among the given partitions, round-robin and within all limits. Returns a row per partition and
 -- stores the quotas in the setting durable.quotas for the claim statement. Returns nothing if flow control applies to
 -- none of the partitions. Sequential scans are enabled because they read no page of an empty table.
 CREATE FUNCTION durable.allot_claims(contracts bigint[], scopes bigint[], max_jobs integer, max_per_partition integer)

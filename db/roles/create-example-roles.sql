@@ -1,4 +1,5 @@
--- Creates the five roles for tests. In production, create your own roles with separate passwords.
+-- Creates the owner, dispatcher, runtime, operator and retention roles for tests.
+-- In production, create your own roles with separate passwords.
 --
 --   PGOPTIONS="-c durable.example_password=..." psql -v ON_ERROR_STOP=1 -f db/roles/create-example-roles.sql
 --

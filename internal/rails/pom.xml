@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- Depends on no other module, so that a rail needs nothing built: mvn -q -pl internal/rails -Drail=packed -->
+  <!-- Depends on no other module, so that a rail runs without a prior build: mvn -q -pl internal/rails -Drail=packed -->
   <artifactId>rails</artifactId>
   <name>Handoff Fence: rails</name>
   <description>Release checks that record their results as evidence files; not published.</description>
@@ -77,7 +77,7 @@
   </build>
 
   <profiles>
-    <!-- The quickstart needs none of this. -->
+    <!-- The quickstart does not use this module. -->
     <profile>
       <id>quickstart</id>
       <properties>
@@ -94,7 +94,7 @@
         </property>
       </activation>
       <properties>
-        <rail.args /><!-- for every Maven that a rail starts: -Drail.args="-s settings.xml" -->
+        <rail.args /><!-- Arguments for every Maven build that a rail starts: -Drail.args="-s settings.xml" -->
       </properties>
       <build>
         <plugins>
@@ -145,7 +145,7 @@
                   <skip>false</skip>
                   <rules>
                     <requireFilesExist>
-                      <message>The rail ${rail} has not passed; the reason is above.</message>
+                      <message>The rail ${rail} failed; see the output above.</message>
                       <files>
                         <file>${project.basedir}/../../target/rails/${rail}/passed</file>
                       </files>

@@ -12,7 +12,7 @@
 
   <artifactId>spring-boot-4-tests</artifactId>
   <name>Handoff Fence: the starter on Spring Boot 4</name>
-  <description>Runs the tests of the starter, with the same jar, on Spring Boot 4; not published.</description>
+  <description>Runs the starter's tests against its unchanged jar on Spring Boot 4; not published.</description>
 
   <properties>
     <maven.test.skip>true</maven.test.skip>
@@ -49,7 +49,7 @@
       <artifactId>test-support</artifactId>
       <scope>test</scope>
       <exclusions>
-        <exclusion><!-- Spring Boot brings Logback -->
+        <exclusion><!-- Spring Boot provides Logback. -->
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-simple</artifactId>
         </exclusion>

@@ -12,7 +12,7 @@
 
   <artifactId>test-support</artifactId>
   <name>Handoff Fence: test support</name>
-  <description>A PostgreSQL for the tests of the other modules; not published.</description>
+  <description>PostgreSQL servers, a fault-injecting proxy and a history checker for tests; not published.</description>
 
   <dependencies>
     <dependency>
@@ -23,7 +23,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <dependency><!-- pgjdbc's classes carry its annotations; javac warns about them when it is absent -->
+    <dependency><!-- Provides the annotations on pgjdbc's classes; javac warns if they are missing. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>

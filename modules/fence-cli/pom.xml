@@ -53,7 +53,7 @@
       <artifactId>jakarta.xml.bind-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <dependency><!-- pgjdbc's classes carry its annotations; javac warns about them when it is absent -->
+    <dependency><!-- Provides the annotations on pgjdbc's classes; javac warns if they are missing. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
@@ -89,7 +89,7 @@
               <goal>shade</goal>
             </goals>
             <configuration>
-              <!-- Beside the plain jar: java -jar fence-cli-VERSION-all.jar -->
+              <!-- Builds an additional executable jar: java -jar fence-cli-VERSION-all.jar -->
               <shadedArtifactAttached>true</shadedArtifactAttached>
               <shadedClassifierName>all</shadedClassifierName>
               <createDependencyReducedPom>false</createDependencyReducedPom>

@@ -24,7 +24,7 @@
       <groupId>org.jooq</groupId>
       <artifactId>jooq-codegen</artifactId>
       <version>${jooq.version}</version>
-      <scope>provided</scope><!-- the plugin has its own -->
+      <scope>provided</scope><!-- Provided by the jOOQ plugin. -->
     </dependency>
     <dependency>
       <groupId>org.flywaydb</groupId>

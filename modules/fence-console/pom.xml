@@ -33,7 +33,7 @@
       <artifactId>jakarta.xml.bind-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <dependency><!-- pgjdbc's classes carry its annotations; javac warns about them when it is absent -->
+    <dependency><!-- Provides the annotations on pgjdbc's classes; javac warns if they are missing. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
@@ -72,7 +72,7 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Only for the script axe.min.js that is in it. -->
+    <!-- Needed only for the bundled axe.min.js. -->
     <dependency>
       <groupId>com.deque.html.axe-core</groupId>
       <artifactId>playwright</artifactId>

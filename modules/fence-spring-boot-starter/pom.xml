@@ -12,7 +12,7 @@
 
   <artifactId>fence-spring-boot-starter</artifactId>
   <name>Handoff Fence: Spring Boot starter</name>
-  <description>The queue, its worker, health, metrics and traces in an application on Spring Boot 3.5 or 4.</description>
+  <description>Auto-configures the queue, worker, health checks, metrics and tracing on Spring Boot 3.5 and 4.</description>
 
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
@@ -52,7 +52,7 @@
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-console</artifactId>
     </dependency>
-    <dependency><!-- writes payloads; Spring Boot 4 alone has another Jackson -->
+    <dependency><!-- Serializes payloads. Spring Boot 4 uses Jackson 3 by default. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
@@ -77,7 +77,7 @@
       <artifactId>jakarta.servlet-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <dependency><!-- has the types of health in Spring Boot 4 -->
+    <dependency><!-- Contains the health API of Spring Boot 4. -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
       <version>${spring-boot-4.version}</version>
@@ -105,7 +105,7 @@
       <artifactId>test-support</artifactId>
       <scope>test</scope>
       <exclusions>
-        <exclusion><!-- Spring Boot brings Logback -->
+        <exclusion><!-- Spring Boot provides Logback. -->
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-simple</artifactId>
         </exclusion>
@@ -181,7 +181,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <show>package</show><!-- no class is public, and Maven Central asks for Javadoc -->
+          <show>package</show><!-- Maven Central requires Javadoc, and most classes are package-private. -->
           <doclint>all,-missing</doclint>
         </configuration>
       </plugin>

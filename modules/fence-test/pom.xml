@@ -66,7 +66,7 @@
       <artifactId>jakarta.xml.bind-api</artifactId>
       <scope>provided</scope>
     </dependency>
-    <dependency><!-- pgjdbc's classes carry its annotations; javac warns about them when it is absent -->
+    <dependency><!-- Provides the annotations on pgjdbc's classes; javac warns if they are missing. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>

@@ -8,20 +8,20 @@ module dev.handofffence {
   requires dev.handofffence.generated;
   requires org.postgresql.jdbc;
   requires org.slf4j;
-  requires static com.fasterxml.jackson.databind; // one of the two Jacksons, only for JSON
+  requires static com.fasterxml.jackson.databind; // Jackson 2 or 3, only for JSON
   requires static tools.jackson.databind;
   requires static com.cronutils; // only for cron schedules
   requires static flyway.core; // only to deploy the schema
-  requires static jakarta.xml.bind; // jOOQ's classes carry its annotations; javadoc must find them
-  requires static transitive org.jspecify; // @Nullable stands in public signatures
+  requires static jakarta.xml.bind; // annotations on jOOQ's classes, needed by javadoc
+  requires static transitive org.jspecify; // @Nullable appears in public signatures
 
   exports dev.handofffence;
   exports dev.handofffence.operator;
   exports dev.handofffence.store;
   exports dev.handofffence.worker;
 
-  // Resource folders, whose names are those of packages: unless they are open to everybody, Flyway
-  // lists the scripts on the module path but cannot read them.
+  // On the module path, Flyway can read these resource directories only if they are
+  // unconditionally open.
   opens durable.docs;
   opens durable.migration;
   opens durable.roles;

@@ -1,4 +1,4 @@
--- LateSql.QUARANTINE
+-- LateSql.RECORD_LATE
 with
   own_permit as materialized (
     select

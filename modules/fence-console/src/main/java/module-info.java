@@ -6,7 +6,7 @@ module dev.handofffence.console {
   requires transitive dev.handofffence;
   requires transitive java.sql;
   requires org.slf4j;
-  requires static jdk.httpserver; // only to serve the pages without a server of the application
+  requires static jdk.httpserver; // only for ConsoleServer
   requires static transitive org.jspecify;
 
   exports dev.handofffence.console;

@@ -13,5 +13,5 @@ CREATE TABLE orders
     reference    text
 );
 
-COMMENT ON COLUMN orders.payment IS 'How the payment ended; null until then.';
-COMMENT ON COLUMN orders.reference IS 'The charge at the payment provider.';
+COMMENT ON COLUMN orders.payment IS 'The final state of the payment; null while it is in progress.';
+COMMENT ON COLUMN orders.reference IS 'The ID of the charge at the payment provider.';

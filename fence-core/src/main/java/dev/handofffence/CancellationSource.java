@@ -64,7 +64,7 @@ public final class CancellationSource implements AutoCloseable {
           timer.cancel(false);
           onTimeout.close(); // The timer may have expired without having run the action yet.
         });
-    CompletableFuture<Void> unused = // There is no caller to report a failure to.
+    CompletableFuture<Void> unused = // The timer has no caller that could handle a failure.
         timer
             .completeOnTimeout(true, timeout.toNanos(), TimeUnit.NANOSECONDS)
             .thenRunAsync(onTimeout::runOnce);

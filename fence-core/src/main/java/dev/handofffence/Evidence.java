@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A webhook's, reconciler's or operator's finding about whether an effect occurred (protocol
+ * Whether an effect occurred, as reported by a webhook, a reconciler or an operator (protocol
  * section 7). Immutable.
  *
  * @param <R> the result type
@@ -50,8 +50,8 @@ public final class Evidence<R> {
   }
 
   /**
-   * Reports that the provider has finally rejected the operation. Unlike {@link #notApplied}, this
-   * fails the job instead of retrying it.
+   * Reports that the provider has definitively rejected the operation. Unlike {@link #notApplied},
+   * this fails the job instead of retrying it.
    *
    * @param <R> the result type
    * @param code the provider's reason, normalized like the code of a {@link WorkExit}

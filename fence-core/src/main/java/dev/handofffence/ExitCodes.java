@@ -16,8 +16,8 @@ final class ExitCodes {
   private ExitCodes() {}
 
   /**
-   * Never throws, because an exception would turn an exit without an effect into an ambiguous
-   * outcome.
+   * Returns a valid code. Never throws, because an exception would turn an exit without an effect
+   * into an ambiguous outcome.
    */
   static String sanitize(@Nullable String code) {
     if (code == null || code.isEmpty()) {
@@ -27,7 +27,10 @@ final class ExitCodes {
     return INVALID_CHARACTER.matcher(truncated).replaceAll("_");
   }
 
-  /** Never throws either. The minimum prevents a busy loop after {@code Retry-After: 0}. */
+  /**
+   * Limits a delay to the supported range. The minimum prevents a busy loop after {@code
+   * Retry-After: 0}.
+   */
   static Duration clamp(@Nullable Duration delay) {
     if (delay == null || delay.compareTo(MIN_DELAY) < 0) {
       return MIN_DELAY;

@@ -5,8 +5,8 @@ public enum OutcomeStatus {
   /** The outcome finished the job. */
   COMPLETED,
   /**
-   * The outcome was stored without finishing the job: an attempt is still running, or a rejection
-   * does not cover every operation that may have had an effect.
+   * The outcome was stored without finishing the job. Either an attempt is still running, or the
+   * outcome is a rejection and another operation of the job may have had an effect.
    */
   RECORDED,
   /** The outcome was already known. */

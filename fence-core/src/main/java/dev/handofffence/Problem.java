@@ -342,19 +342,19 @@ public enum Problem {
       "The worker has already used a newer timeline of this cluster, so it runs no jobs from this server.",
       "Stop the former primary or rejoin it as a standby. If you returned to the older timeline "
           + "deliberately, rotate the epoch and restart the workers."),
-  /** The data to erase is still needed. */
+  /** DUR425: The data cannot be erased yet. */
   ERASURE_REFUSED(
       "DUR425",
       "The data cannot be erased yet.",
       "A job is unfinished or has a pending completion callback or an unacknowledged conflict, or the scope to erase is not disabled.",
       "Cancel or resolve the jobs, acknowledge their conflicts and let their callbacks finish. Disable a scope before you erase it."),
-  /** Only the job's key and final state remain. */
+  /** DUR426: The job's payload was removed. */
   WORK_PURGED(
       "DUR426",
       "The job's payload was removed.",
       "Retention or erasure has purged the finished job.",
       "Check Work.isPurged() before you read the payload."),
-  /** Two scope names have the same key. */
+  /** DUR427: The scope name collides with another scope. */
   SCOPE_COLLISION(
       "DUR427",
       "The scope name collides with another scope.",

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A worker stores the providers of its contracts when it starts. The settings then apply to all
- * workers and to jobs that are already enqueued. To remove them, declare the provider without them.
+ * workers and to jobs that are already enqueued. To remove a limit or the circuit breaker, declare
+ * the provider without that setting.
  *
  * @see WorkContract#provider(Provider)
  */
@@ -96,8 +97,8 @@ public final class Provider {
 
   /**
    * Stops claiming jobs after consecutive sends that end in a retry or an ambiguous outcome. After
-   * the cooldown, one job runs as a probe that uses no attempt. If the probe fails, the cooldown
-   * doubles, up to 15 minutes. Default: no circuit breaker.
+   * the cooldown, one job runs as a probe, which does not count toward its attempt limit. If the
+   * probe fails, the cooldown doubles, up to 15 minutes. Default: no circuit breaker.
    *
    * @param failureThreshold the number of consecutive failures, 1 to 10,000
    * @param cooldown the time until the first probe, 100 ms to 15 minutes

@@ -12,8 +12,9 @@ import java.util.Optional;
 /**
  * Controls how often and when a job is attempted (protocol section 5). Immutable.
  *
- * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes,
- * less a random {@linkplain #jitter(double) jitter}. Use {@link #schedule} for fixed times.
+ * <p>By default, the delay starts at 1 second and doubles after each attempt, up to 15 minutes.
+ * Each delay is shortened by a random {@linkplain #jitter(double) jitter}. Use {@link #schedule}
+ * for fixed times.
  *
  * <pre>{@code
  * RetryPolicy.maxAttempts(10).backoff(Duration.ofSeconds(5), Duration.ofHours(1))

@@ -17,8 +17,8 @@ import java.util.Optional;
  * Worker.builder(queue).register(executor).schedule(nightly).start();
  * }</pre>
  *
- * <p>Declare a schedule that is part of your code on the worker. Store one that is application data
- * with {@link WorkQueue#schedule}. A job's key is the name, {@code @} and the planned time.
+ * <p>If a schedule is part of your code, declare it on the worker. If it is application data, store
+ * it with {@link WorkQueue#schedule}. A job's key is the name, {@code @} and the planned time.
  */
 public final class Schedule {
   /** The job header that contains the planned time as an ISO 8601 instant. */
@@ -66,8 +66,9 @@ public final class Schedule {
   /**
    * Creates a schedule in local time. Requires {@code com.cronutils:cron-utils}.
    *
-   * <p>A time that daylight saving time skips fires when the gap ends, and a repeated time fires
-   * once. An expression that matches all 24 hours follows elapsed time.
+   * <p>If a daylight saving transition skips a planned time, the schedule fires when the gap ends.
+   * If it repeats a planned time, the schedule fires once. An expression that matches all 24 hours
+   * is exempt from these rules and keeps firing at regular intervals.
    *
    * @param <P> the payload type
    * @param name unique in its scope; 1 to 160 characters from {@code A-Z a-z 0-9 . _ : -}

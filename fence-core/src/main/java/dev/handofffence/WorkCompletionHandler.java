@@ -10,9 +10,9 @@ import org.jooq.DSLContext;
  * and deletes the event in one transaction, so the callback's writes commit exactly once. To chain
  * jobs, enqueue the next job in that transaction.
  *
- * <p>Callbacks of different jobs run concurrently. One that throws, leaves its transaction aborted
- * or exceeds the worker's stall threshold is retried after 1 second, doubling up to 15 minutes,
- * until it succeeds.
+ * <p>Callbacks of different jobs run concurrently. A callback fails if it throws, leaves its
+ * transaction aborted or exceeds the worker's stall threshold. It is then retried until it
+ * succeeds, with a delay that doubles from 1 second to 15 minutes.
  *
  * @param <P> the payload type
  * @param <R> the result type

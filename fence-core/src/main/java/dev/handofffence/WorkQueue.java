@@ -28,10 +28,10 @@ import org.jooq.Configuration;
  * <p>Rejected requests and an unavailable store (DUR103) cause a {@link FenceException}. Other
  * database errors cause a {@link org.jooq.exception.DataAccessException}.
  *
- * <p>The caller's transaction may use any isolation level. Above READ COMMITTED, a write fails with
- * SQLSTATE 40001 if the job, its scope or the epoch has changed since the snapshot; retry the
- * transaction. A write is rejected with DUR101 if the transaction passed to {@link #in} has
- * completed.
+ * <p>The caller's transaction may use any isolation level. At REPEATABLE READ and SERIALIZABLE, a
+ * write fails with SQLSTATE 40001 if the job, its scope or the epoch has changed since the
+ * snapshot; retry the transaction. A write is rejected with DUR101 if the transaction passed to
+ * {@link #in} has completed.
  *
  * <p>The documented round trip counts apply to new jobs. Duplicates add one round trip per call,
  * and the first use of a scope or contract adds two.
@@ -163,11 +163,12 @@ public interface WorkQueue {
 
   /**
    * Creates or replaces a schedule in this scope, by name. Joins the current transaction, or
-   * commits its own if there is none. A pause and a run that is already due are kept.
+   * commits its own if there is none. A replaced schedule keeps its paused state and any run that
+   * is already due.
    *
-   * <p>Any worker with an executor for the contract fires it <b>until it is deleted</b>. Use this
-   * for application data, such as subscriptions. Declare a schedule that is part of your code with
-   * {@code Worker.Builder.schedule}, so that it stops when you remove it.
+   * <p>Any worker with an executor for the contract fires the schedule <b>until it is deleted</b>.
+   * Use this for application data, such as subscriptions. Declare a schedule that is part of your
+   * code with {@code Worker.Builder.schedule}, so that it stops when you remove it.
    *
    * @param schedule the schedule
    * @throws FenceException if the payload is invalid (DUR100) or the scope is disabled
@@ -207,8 +208,9 @@ public interface WorkQueue {
    * section 7). Uses the current transaction if there is one. Call it before locking application
    * rows, and keep the transaction short.
    *
-   * <p>Outcomes may arrive early, late or repeatedly. A success counts for the whole job; a
-   * rejection counts only for the operation that it names. A finished job is never changed.
+   * <p>Outcomes may arrive early, late or repeatedly. A success applies to the whole job; a
+   * rejection applies only to the operation with the given reference. A finished job is never
+   * changed.
    *
    * @param <R> the result type
    * @param contract the job's contract

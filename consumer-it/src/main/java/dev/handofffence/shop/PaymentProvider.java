@@ -3,7 +3,7 @@ package dev.handofffence.shop;
 import java.io.IOException;
 import java.util.UUID;
 
-/** The HTTP client of a payment provider that charges once for each key. */
+/** The HTTP client of a payment provider that supports idempotency keys. */
 @FunctionalInterface
 interface PaymentProvider {
 

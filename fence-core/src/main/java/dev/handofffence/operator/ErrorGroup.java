@@ -14,8 +14,8 @@ import java.util.UUID;
  * @param declined whether the executor reported a rejection or a permanent failure, as opposed to a
  *     retryable or ambiguous error
  * @param attempts the number of attempts in the period
- * @param firstAt the first occurrence; precedes the period if the cause has recurred since then
- *     without a 15-minute gap
+ * @param firstAt the first occurrence; it can precede the period if the cause has kept recurring
+ *     with no gap of 15 minutes
  * @param lastAt the last occurrence
  * @param latestWorkId a recently affected job, for {@link WorkOperator#errors}; it may have been
  *     removed

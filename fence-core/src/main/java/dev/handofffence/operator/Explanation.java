@@ -72,7 +72,9 @@ public record Explanation(String text, Optional<Instant> until) {
     };
   }
 
-  /** A job keeps its suspend reason after an operator has ruled out the effect. */
+  /**
+   * Whether an operator has ruled out the effect. The job still has its original suspend reason.
+   */
   private static boolean isResolved(WorkView work) {
     return !work.ambiguous()
         && work.suspendReason().orElseThrow().problem() == Problem.AMBIGUOUS_OUTCOME;

@@ -8,7 +8,7 @@ import java.util.Optional;
  * claim, or a conflict.
  *
  * @param recordedAt when the event occurred, by the database clock
- * @param event the event type, such as {@code permitted}
+ * @param event the event type, such as {@code claimed}
  * @param leaseGeneration the lease generation at that time; zero before the first claim
  * @param code the outcome code, the exceeded limit or the suspend reason
  * @param actor who issued the command; empty for other events

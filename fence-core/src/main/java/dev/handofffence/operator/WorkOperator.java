@@ -37,7 +37,8 @@ public interface WorkOperator {
   /**
    * Creates an operator without connecting to the database.
    *
-   * @param dataSource connections of the operator role, or of the only role in a single-role setup
+   * @param dataSource a data source for the operator role, or for the only role in a single-role
+   *     setup
    * @return the operator
    */
   static WorkOperator of(DataSource dataSource) {
@@ -71,8 +72,8 @@ public interface WorkOperator {
   /**
    * Lists matching jobs.
    *
-   * <p>The scan is limited to the newest 20,000 candidates of a single scope, or otherwise 2,000
-   * per 100 scopes, so rare matches among older jobs can be missed. A key, ID or state narrows the
+   * <p>The scan is limited to the newest 20,000 candidates for a single scope, and to 2,000 per 100
+   * scopes otherwise. It can therefore miss older matches. A key, ID or state narrows the
    * candidates before this limit applies.
    *
    * @param filter the jobs to list
@@ -152,10 +153,15 @@ public interface WorkOperator {
    * ready job becomes due immediately; any other job keeps a future {@linkplain
    * WorkView#notBefore() start time}. The provider key does not change.
    *
-   * <p>Unless the filter {@linkplain WorkFilter#namesJobs() names its jobs}, these are skipped
-   * (DUR131): scheduled jobs without {@link WorkFilter#includingScheduled()} or {@link
-   * WorkStatus#SCHEDULED}, canceled jobs without {@link WorkFilter#withState}, and rejected jobs
-   * without {@link WorkFilter#withCode}.
+   * <p>Unless the filter {@linkplain WorkFilter#namesJobs() identifies individual jobs}, the
+   * following jobs are skipped (DUR131):
+   *
+   * <ul>
+   *   <li>scheduled jobs, unless selected with {@link WorkFilter#includingScheduled()} or {@link
+   *       WorkStatus#SCHEDULED}
+   *   <li>canceled jobs, unless selected with {@link WorkFilter#withState}
+   *   <li>rejected jobs, unless selected with {@link WorkFilter#withCode}
+   * </ul>
    *
    * <p>A job is refused if it is leased (DUR116), has succeeded (DUR110), is past its deadline
    * (DUR123) or belongs to a disabled scope (DUR107). A job with an ambiguous effect that is unsafe
@@ -208,8 +214,8 @@ public interface WorkOperator {
 
   /**
    * Releases jobs of earlier epochs after a restore, or any other event that may have lost commits.
-   * The database may have no record of effects that happened, so only jobs that are safe to repeat
-   * run. The others wait for {@link #resolve} or a reconciler.
+   * The database may have no record of effects that happened, so a job runs only if it is safe to
+   * repeat. The others wait for {@link #resolve} or a reconciler.
    *
    * @param filter the jobs to release
    * @param audit the reason, actor and command ID
@@ -269,7 +275,7 @@ public interface WorkOperator {
    * Stops workers from claiming the target's jobs until it is resumed. No permit is granted after
    * this method returns (protocol section 4). Attempts that are already claimed, enqueueing,
    * reconcilers and completion callbacks continue. Waiting uses neither attempts nor the retry
-   * window, but deadlines still apply.
+   * budget, but deadlines still apply.
    *
    * @param target the jobs to pause
    * @param audit the reason, actor and command ID

@@ -13,8 +13,8 @@ import java.util.function.ToLongFunction;
  *
  * @param readAt when the statistics were read
  * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
- * @param errors at most 100 causes: errors before declines, then those of the last five minutes,
- *     then the most frequent
+ * @param errors at most 100 causes. Errors precede declines. Within each group, causes seen in the
+ *     last five minutes come first, followed by the rest, each in order of frequency
  * @param unfinished the current counts of unfinished jobs, largest first
  * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker took
  *     one
@@ -33,8 +33,8 @@ public record WorkStatistics(
    *
    * @param readAt when the statistics were read
    * @param buckets the time series without gaps, oldest first; the last bucket is incomplete
-   * @param errors at most 100 causes: errors before declines, then those of the last five minutes,
-   *     then the most frequent
+   * @param errors at most 100 causes. Errors precede declines. Within each group, causes seen in
+   *     the last five minutes come first, followed by the rest, each in order of frequency
    * @param unfinished the current counts of unfinished jobs, largest first
    * @param earlierBacklog the oldest backlog sample of the last five minutes; empty if no worker
    *     took one

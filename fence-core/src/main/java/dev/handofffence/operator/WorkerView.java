@@ -28,8 +28,8 @@ public record WorkerView(
     Optional<Instant> stoppedAt) {
 
   /**
-   * {@return whether the worker has not stopped, but has sent no heartbeat for four intervals and
-   * at least a minute}
+   * {@return whether the worker has stopped sending heartbeats without shutting down} The threshold
+   * is four heartbeat intervals or one minute, whichever is longer.
    */
   public boolean isLost() {
     return stoppedAt.isEmpty()

@@ -103,8 +103,8 @@ public interface WorkStore {
 
   /**
    * Declares that only a standby with every acknowledged commit is ever promoted. A promotion then
-   * makes no job ambiguous and needs no operator; restores still do. <b>If the declaration is
-   * wrong, a failover can repeat effects.</b>
+   * makes no job ambiguous and needs no operator. The setting does not affect restores. <b>If the
+   * declaration is wrong, a failover can repeat effects.</b>
    *
    * <p>The setting is stored in the database and applies only to later failovers (protocol section
    * 4).

@@ -74,8 +74,8 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Declares schedules in the default scope. Only workers that declare a schedule fire it, so it
-     * stops when it is removed from the code. If definitions differ, that of the worker that
-     * started last applies.
+     * stops when it is removed from the code. If definitions differ, the most recently started
+     * worker's definition applies.
      *
      * @param schedules schedules whose contracts have an executor by the time this worker starts
      * @return this builder

@@ -13,7 +13,10 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** The payment job on db-scheduler, in three levels of care. */
+/**
+ * Three implementations of the payment job on db-scheduler, each with more safeguards than the
+ * last.
+ */
 record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
 
   private static final int MISSED_HEARTBEATS = 4;
@@ -51,7 +54,7 @@ record DbSchedulerTasks(DSLContext db, ProviderClient provider) {
     }
   }
 
-  /** Also asks the provider about an earlier attempt, and does not send after a long pause. */
+  /** Also queries the provider about an earlier attempt, and does not send after a long pause. */
   private void lookup(int id) {
     long startedAt = System.nanoTime();
     if (db.transactionResult(tx -> checkProvider(tx.dsl(), id))) {

@@ -20,7 +20,7 @@ final class FaultInjector {
   }
 
   /**
-   * Holds the first attempt that reaches the scenario's point, if its process is to be stopped.
+   * Blocks the first attempt that reaches the scenario's point, if its process is to be stopped.
    *
    * @return false if the request must fail
    */

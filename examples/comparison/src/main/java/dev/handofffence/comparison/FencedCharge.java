@@ -91,7 +91,10 @@ class FencedCharge implements WorkExecutor<Integer, String> {
       super(Strategy.RECONCILER, provider);
     }
 
-    /** Trusts an empty lookup. The matrix shows what that costs when a sender is frozen. */
+    /**
+     * Treats an empty lookup as proof of no effect. The matrix shows that this is unsafe if the
+     * sending process is frozen.
+     */
     @Override
     public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {
       return provider.lookup(job.payload()).map(Evidence::applied).orElseGet(Evidence::notApplied);

@@ -14,8 +14,8 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 
 /**
- * Runs payments under faults. Each attempt waits at its fault point until all have arrived, so one
- * signal hits every payment exactly where its scenario says.
+ * Runs payments under faults. Each attempt waits at its fault point until all attempts have reached
+ * theirs, so one signal interrupts every payment at the point that its scenario specifies.
  */
 final class Harness implements AutoCloseable {
 
@@ -100,7 +100,7 @@ final class Harness implements AutoCloseable {
     switch (held.get(0).payment.scenario().change()) {
       case FAILOVER -> database.failOver();
       case KEY_EXPIRES -> {
-        database.pass(Duration.ofHours(25));
+        database.advanceTime(Duration.ofHours(25));
         held.forEach(Account::forgetKeys);
       }
       default -> held.forEach(a -> database.applyChange(a.payment));
@@ -135,9 +135,11 @@ final class Harness implements AutoCloseable {
     return new Result(account.payment, account.charges(), status, account.decision);
   }
 
-  private static void awaitEach(List<Account> accounts, String what, Predicate<Account> condition) {
+  private static void awaitEach(
+      List<Account> accounts, String description, Predicate<Account> condition) {
     for (Account account : accounts) {
-      Awaitility.await(what + " of " + account.payment + " (WORKER_LOG=warn shows worker logs)")
+      Awaitility.await(
+              description + " of " + account.payment + " (WORKER_LOG=warn shows worker logs)")
           .pollInSameThread()
           .dontCatchUncaughtExceptions()
           .pollDelay(Duration.ZERO)

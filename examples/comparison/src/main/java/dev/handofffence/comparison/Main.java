@@ -31,8 +31,7 @@ public final class Main {
         .addShutdownHook(
             new Thread(
                 () -> {
-                  // Ctrl-C stops the workers and the database; the resulting failures are not worth
-                  // a trace.
+                  // Ctrl-C stops the workers and the database; the resulting failures are expected.
                   main.setUncaughtExceptionHandler((thread, failure) -> {});
                   // A server that is still starting can be stopped only once it is up.
                   started.completeOnTimeout(false, 30, TimeUnit.SECONDS).join();
@@ -68,12 +67,12 @@ public final class Main {
   }
 
   static ConsoleServer serveConsole(Harness harness) throws IOException {
-    ConsoleUser you = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Permission.class));
+    ConsoleUser user = new ConsoleUser("you", EnumSet.allOf(ConsoleUser.Permission.class));
     return ConsoleServer.start(
         FenceConsole.of(harness.dataSource()),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
         "",
-        headers -> Optional.of(you));
+        headers -> Optional.of(user));
   }
 
   static URI jobsPage(ConsoleServer console) {

@@ -99,7 +99,7 @@ final class PaymentDatabase implements AutoCloseable {
   }
 
   /** Moves every timestamp of the application and of both queues into the past. */
-  void pass(Duration time) {
+  void advanceTime(Duration time) {
     superuser.transaction(
         tx -> {
           tx.dsl().execute("SET LOCAL session_replication_role = replica");

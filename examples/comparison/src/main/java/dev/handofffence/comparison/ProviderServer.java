@@ -84,7 +84,7 @@ final class ProviderServer implements AutoCloseable {
         case "finished" -> account.injector.attemptFinished();
         default -> status = 400;
       }
-      // A stale keep-alive connection would be a fault that no scenario asked for.
+      // A stale keep-alive connection would cause an unintended fault.
       exchange.getResponseHeaders().set("Connection", "close");
       exchange.sendResponseHeaders(status, -1);
     }

@@ -4,7 +4,7 @@ import dev.handofffence.comparison.Scenario.Change;
 import dev.handofffence.comparison.Scenario.Point;
 
 /**
- * How a payment ended.
+ * The final outcome of a payment.
  *
  * @param charges entries in the provider's ledger
  * @param status what the application has recorded

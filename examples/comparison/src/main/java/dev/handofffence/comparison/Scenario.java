@@ -3,7 +3,8 @@ package dev.handofffence.comparison;
 import java.util.Locale;
 
 /**
- * What happens to one payment: a fault at a point of its first attempt, and a change during it.
+ * A fault that is injected into a payment's first attempt, and an optional change that occurs
+ * during the fault.
  *
  * @param keys whether the provider honors idempotency keys
  */
@@ -31,7 +32,7 @@ record Scenario(Fault fault, Point point, Change change, boolean keys) {
     BEFORE_CHECK,
     /** The check has committed; a local clock check may still follow. */
     AFTER_CHECK,
-    /** Inside the provider's client, before the request leaves. */
+    /** Inside the provider's client, before the request is sent. */
     IN_SEND,
     /** The provider has charged; the worker has not seen the response. */
     AFTER_SEND

@@ -5,10 +5,13 @@ import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A worker process. It runs both libraries, so one signal hits both at the same instant. */
+/** A worker process. It runs both libraries, so one signal affects both at the same instant. */
 public final class WorkerMain {
 
-  /** How long a worker of either library may be silent before its jobs are taken over. */
+  /**
+   * How long a worker of either library can be unresponsive before another worker recovers its
+   * jobs.
+   */
   static final Duration LEASE = Duration.ofSeconds(8);
 
   static final String READY = "ready";

@@ -20,7 +20,10 @@ import org.postgresql.PGConnection;
 /** Diagnoses a store, its roles and its server. An instance is used for one run. */
 final class Doctor {
 
-  /** Four for the worker itself, one for polling and one for a handoff. */
+  /**
+   * The minimum connection limit: four for the worker itself, one for polling and one for a
+   * handoff.
+   */
   private static final int MIN_WORKER_CONNECTIONS = 6;
 
   private static final String RUNTIME = "runtime";

@@ -27,7 +27,7 @@ public final class IntegritySql {
       Routines.integrityProblems(FULL_SCAN).as("problems");
   private static final Statement CHECK = Statement.ofRows(select(PROBLEMS));
 
-  /** A full scan can outlast the timeout that suits a role's handoffs. */
+  /** Disables the role's statement timeout, which may be too short for a full scan. */
   private static final Statement NO_TIMEOUT =
       Statement.of(
           select(SessionSettings.setLocally("statement_timeout", inline("0"))).where(FULL_SCAN));

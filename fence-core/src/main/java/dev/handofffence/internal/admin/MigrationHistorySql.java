@@ -29,7 +29,10 @@ record MigrationHistorySql(String schema, String table) {
   private static final Field<String> VERSION = field(name("version"), String.class);
   private static final Field<String> DESCRIPTION = field(name("description"), String.class);
 
-  /** Tables with Flyway's columns: in the library's schema, or readable and of the same owner. */
+  /**
+   * Finds tables that have Flyway's columns. A table outside the library's schema must be readable
+   * and belong to the library's schema owner.
+   */
   private static final Statement CANDIDATES =
       Statement.ofRows(
           resultQuery(
@@ -51,7 +54,7 @@ record MigrationHistorySql(String schema, String table) {
               .coerce(SCHEMA, TABLE));
 
   /**
-   * Returns the table to migrate with; empty for a store that was created without one, for example
+   * Returns the history table to use, or empty if the store was created without one, for example
    * from renumbered copies of the scripts.
    */
   static Optional<MigrationHistorySql> find(DataSource owner) {

@@ -29,7 +29,9 @@ final class Retention {
 
   private final DataSource dataSource;
 
-  /** Where incomplete purges stopped. Restarting instead could starve the last scopes. */
+  /**
+   * The positions at which incomplete purges resume. Starting over could starve the last scopes.
+   */
   private final Map<RetentionPolicy, Cursor> cursors = new ConcurrentHashMap<>();
 
   Retention(DataSource dataSource) {
@@ -57,7 +59,10 @@ final class Retention {
       return new Cursor(phase, Long.MIN_VALUE, MIN_ID);
     }
 
-    /** A null {@code lastId} means the scope is done; a null {@code scope} means all scopes are. */
+    /**
+     * A null {@code lastId} means the scope is done; a null {@code scope} means all scopes are
+     * done.
+     */
     Cursor advance(@Nullable Long scope, @Nullable UUID lastId, Phase nextPhase) {
       if (scope != null && lastId != null) {
         return new Cursor(phase, scope, lastId);

@@ -35,7 +35,7 @@ public final class RoleInspection {
   }
 
   /** Returns the privileged attributes, such as SUPERUSER, of the current and session roles. */
-  public static Set<String> powers(Connection connection) throws SQLException {
+  public static Set<String> privilegedAttributes(Connection connection) throws SQLException {
     return new TreeSet<>(
         RoundTrip.query(connection, RoleSql.SESSION_ATTRIBUTES)
             .map(row -> row.get(CatalogSql.OBJECT)));

@@ -26,7 +26,7 @@ final class DeepComparison {
 
   private final PayloadFields fields;
 
-  /** The pairs being compared, which ends the recursion at back references. */
+  /** The pairs that are currently being compared, used to detect reference cycles. */
   private final IdentityHashMap<Object, Object> ancestors = new IdentityHashMap<>(4);
 
   DeepComparison(PayloadFields fields) {
@@ -55,7 +55,7 @@ final class DeepComparison {
     return difference;
   }
 
-  /** Collections may change their implementation class. */
+  /** Returns the type to compare. Decoding may change a collection's implementation class. */
   private static Class<?> kind(Object value) {
     if (value instanceof Collection) {
       return value instanceof Set ? Set.class : Collection.class;
@@ -67,7 +67,10 @@ final class DeepComparison {
         : value.getClass();
   }
 
-  /** The fields of a collection count only if it adds them to a concrete JDK collection. */
+  /**
+   * Whether to compare field by field. A collection qualifies only if it extends a concrete JDK
+   * collection.
+   */
   private static boolean hasOwnFields(Object value, Object copy) {
     if (value.getClass() != copy.getClass()) {
       return false;

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** Lists the fields that hold a payload's state, including those Jackson misses. Thread-safe. */
+/**
+ * Lists the fields that hold a payload's state, including those that Jackson does not detect.
+ * Thread-safe.
+ */
 final class PayloadFields {
 
   private final Map<Class<?>, List<Field>> cache = new ConcurrentHashMap<>();

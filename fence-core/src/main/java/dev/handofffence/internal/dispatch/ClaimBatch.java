@@ -14,8 +14,8 @@ public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
    * The decision of flow control for one partition.
    *
    * @param provider the provider of the contract, or null if it has none
-   * @param quota the maximum number of jobs that the claim could take
-   * @param reason why the partition must wait, or null if it need not
+   * @param quota the maximum number of jobs that could be claimed
+   * @param reason why the partition must wait, or null if there is no wait
    * @param allScopes whether the wait applies to all scopes
    * @param waitSeconds the length of the wait, or null if it is unknown
    */

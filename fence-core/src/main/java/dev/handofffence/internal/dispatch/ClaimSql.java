@@ -99,7 +99,7 @@ final class ClaimSql {
 
   static final Statement CLAIM = claim();
 
-  /** Takes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
+  /** Consumes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
   static final Statement CHARGE =
       Statement.of(
           select(StoreSql.call("charge_claims", CONTRACT_KEY.parameter()))

@@ -23,7 +23,7 @@ import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Combines the end of a lease with an outcome that arrived while the attempt was running. */
+/** Combines an attempt's exit with an outcome that arrived while the attempt was running. */
 final class EarlyOutcomeSql {
 
   private static final Field<Integer> ENTRY = named("early_entry", SQLDataType.INTEGER);
@@ -36,8 +36,8 @@ final class EarlyOutcomeSql {
   private EarlyOutcomeSql() {}
 
   /**
-   * Returns the transition input with the result of an early success. An early rejection replaces
-   * the pending exit that it names.
+   * Returns the transition input with the result of an early success. An early rejection replaces a
+   * pending exit that has the same reference.
    */
   static CommonTableExpression<?> merge(CommonTableExpression<?> locked) {
     TransitionRowSql job = new TransitionRowSql(locked);
@@ -93,7 +93,10 @@ final class EarlyOutcomeSql {
                     .where(CONTRACT.CONTRACT_KEY.eq(job.get(DISPATCH.CONTRACT_KEY)))));
   }
 
-  /** A pending exit always looks, because retrying a failed job resets {@code has_outcome}. */
+  /**
+   * Finds the stored outcome. The lookup is never skipped for a pending exit, because retrying a
+   * failed job resets {@code has_outcome}.
+   */
   private static Table<?> find(TransitionRowSql job) {
     Table<?> call =
         table(

@@ -8,7 +8,7 @@ public enum Exit {
   RETRY,
   /** Nothing was sent, and the failure is permanent. */
   NO_EFFECT,
-  /** The provider finally rejected the key. */
+  /** The provider definitively rejected the request. */
   REJECTED,
   /** The provider accepted the request and will report the outcome later. */
   PENDING,
@@ -26,7 +26,10 @@ public enum Exit {
   UNKNOWN,
   /** Ambiguous like {@link #UNKNOWN}, but a retry cannot resolve it. */
   RECONCILE,
-  /** The lease expired. Ambiguous if the attempt could have sent. The first 100 use no attempt. */
+  /**
+   * The lease expired. The outcome is ambiguous if the attempt may have called the provider. A
+   * job's first 100 lost leases do not count as attempts.
+   */
   LOST,
   /** The deadline or the idempotency window passed while the job was ready. */
   EXPIRED;

@@ -42,14 +42,15 @@ final class LateSql {
   static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
 
-  /** Empty for a success. */
+  /** The reported code; empty for a success. */
   static final Param<String> REPORTED_CODE = param("code", SQLDataType.VARCHAR);
 
   /** The permit state that corresponds to the outcome. */
   static final Param<String> REPORTED_STATE = param("permit_state", SQLDataType.VARCHAR);
 
   /**
-   * Such an outcome is only checked for duplication here. Recording it requires the job's locks.
+   * Whether the provider accepted the request. If so, this statement only checks for a duplicate,
+   * because recording the outcome requires the job's locks.
    */
   static final Param<Boolean> WAS_ACCEPTED = param("was_accepted", SQLDataType.BOOLEAN);
 
@@ -60,11 +61,11 @@ final class LateSql {
   private static final CommonTableExpression<?> OWN_PERMIT = permit();
 
   /** Returns {@link #IS_DUPLICATE} and {@link #STATE}, or no row if the permit does not exist. */
-  static final Statement QUARANTINE = quarantine();
+  static final Statement RECORD_LATE = recordLate();
 
   private LateSql() {}
 
-  private static Statement quarantine() {
+  private static Statement recordLate() {
     Field<String> dispatchState =
         field(
             select(
@@ -88,7 +89,7 @@ final class LateSql {
             .from(OWN_PERMIT));
   }
 
-  /** Takes no lock: a permit's last locker is the evidence that a handoff committed. */
+  /** Reads the claim's permit without locking it. */
   private static CommonTableExpression<?> permit() {
 
     Condition isDuplicate =

@@ -59,8 +59,8 @@ public final class Leases {
       Script.of(PreambleSql.ENTER, SucceedSql.SUCCEED, SettleSql.REPORTED);
   private static final Script SETTLE_BLOCKING =
       Script.of(PreambleSql.ENTER_BLOCKING, StoreSql.READ, SettleSql.REPORTED_BLOCKING);
-  private static final Script QUARANTINE =
-      Script.of(PreambleSql.ENTER_BLOCKING, LateSql.QUARANTINE);
+  private static final Script RECORD_LATE =
+      Script.of(PreambleSql.ENTER_BLOCKING, LateSql.RECORD_LATE);
 
   private static final int MAX_CACHED_SCOPES = 100_000;
 
@@ -207,12 +207,12 @@ public final class Leases {
       SettleSql.OUTCOMES.rows.bind(binds, others.stream().map(outcomes::get).toList());
       script = successes.isEmpty() ? SETTLE : SUCCEED_AND_SETTLE;
     }
-    RoundTrip trip = new RoundTrip();
+    RoundTrip roundTrip = new RoundTrip();
     if (!responses.isEmpty()) {
-      trip.add(ProviderSql.RECORD_RESPONSES, ProviderSql.RESPONSES.bind(binds, responses));
+      roundTrip.add(ProviderSql.RECORD_RESPONSES, ProviderSql.RESPONSES.bind(binds, responses));
     }
     Results results =
-        ErrorSql.append(trip.add(script, binds), store, errors).executePrepared(runtime);
+        ErrorSql.append(roundTrip.add(script, binds), store, errors).executePrepared(runtime);
 
     @Nullable NextState[] states = new NextState[outcomes.size()];
     if (!successes.isEmpty()) {
@@ -248,12 +248,12 @@ public final class Leases {
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
     Rows settled = results.of(SettleSql.REPORTED_BLOCKING);
     return settled.isEmpty()
-        ? quarantine(runtime, outcome, binds)
+        ? recordLate(runtime, outcome, binds)
         : NextState.of(settled.single().get(TransitionSql.NEXT));
   }
 
   /** A separate transaction is safe, because a stale claim never becomes current again. */
-  private static NextState quarantine(Connection runtime, AttemptOutcome outcome, Binds binds)
+  private static NextState recordLate(Connection runtime, AttemptOutcome outcome, Binds binds)
       throws SQLException {
     Claim claim = outcome.claim();
     binds
@@ -264,9 +264,9 @@ public final class Leases {
         .set(LateSql.REPORTED_STATE, permitState(outcome.exit()).getLiteral())
         .set(LateSql.REPORTED_CODE, Objects.requireNonNullElse(outcome.code(), ""));
     return new RoundTrip()
-        .add(QUARANTINE, binds)
+        .add(RECORD_LATE, binds)
         .send(runtime, null)
-        .of(LateSql.QUARANTINE)
+        .of(LateSql.RECORD_LATE)
         .optional()
         .filter(row -> row.get(LateSql.IS_DUPLICATE))
         .map(row -> NextState.of(row.get(LateSql.STATE)))

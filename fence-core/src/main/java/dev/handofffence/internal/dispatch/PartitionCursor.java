@@ -11,7 +11,7 @@ public record PartitionCursor(Partition partition, long position) {
   public static final long FIRST = Long.MIN_VALUE;
 
   /** Returns whether there may be jobs before this position. */
-  public boolean beginsMidway() {
+  public boolean isAfterStart() {
     return position != FIRST;
   }
 

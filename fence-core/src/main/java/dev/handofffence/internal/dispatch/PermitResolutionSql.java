@@ -55,7 +55,7 @@ public final class PermitResolutionSql {
                 .returning(PERMIT.WORK_ID));
   }
 
-  /** Inserts a permit for an effect that no permit accounts for, as after a restore. */
+  /** Inserts a permit for an effect that has none, for example because a restore lost it. */
   static CommonTableExpression<?> recreate(TransitionRowSql job) {
     return name("recreated")
         .as(

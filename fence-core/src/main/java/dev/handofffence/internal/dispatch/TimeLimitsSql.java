@@ -57,8 +57,8 @@ public final class TimeLimitsSql {
   }
 
   /**
-   * Only a failed attempt can exhaust the budget. For an attempt that is resolved later, the time
-   * of the suspension counts.
+   * Only a failed attempt can exhaust the budget. If an ambiguous attempt is resolved later, the
+   * budget is evaluated at the time when the job was suspended.
    */
   static Condition budgetExhausted(TransitionRowSql job) {
     Condition afterAttempt = usedAttempt(job).and(job.get(RETRY_AT).ge(budgetAfterAttempt(job)));
@@ -69,9 +69,9 @@ public final class TimeLimitsSql {
   }
 
   /**
-   * Extends the budget by the time that the job only waited. A released job keeps its due time, so
-   * its next transition accounts for the wait. The first reconciliation delay is charged like a
-   * backoff, so that a cycle of timeouts and reconciliations ends.
+   * Extends the budget by the time that the job spent waiting. A released job keeps its due time,
+   * so its next transition accounts for the wait. The first reconciliation delay counts toward the
+   * budget like a backoff, so that timeouts and reconciliations cannot alternate indefinitely.
    */
   static Field<Instant> retryUntil(TransitionRowSql job) {
     Field<Double> suspension =

@@ -133,7 +133,9 @@ final class TransitionRulesSql {
   /** The attempts that count toward the maximum. A manual retry always leaves at least one. */
   static Field<Integer> attemptsUsed(TransitionRowSql job, Field<Integer> maxAttempts) {
     Field<Integer> attempt = job.get(DISPATCH.ATTEMPT);
-    return when(deferred(job).or(freeLostLease(job)).or(failedProbe(job)), attempt.minus(inline(1)))
+    return when(
+            deferred(job).or(uncountedLostLease(job)).or(failedProbe(job)),
+            attempt.minus(inline(1)))
         .when(job.causedBy(Decision.RETRIED), least(attempt, maxAttempts.minus(inline(1))))
         .otherwise(attempt);
   }
@@ -148,12 +150,12 @@ final class TransitionRulesSql {
     return job.causedBy(Exit.RETRY, Exit.UNKNOWN).and(job.is(DISPATCH.PROBE));
   }
 
-  private static Condition freeLostLease(TransitionRowSql job) {
+  private static Condition uncountedLostLease(TransitionRowSql job) {
     return job.causedBy(Exit.LOST)
         .and(job.get(DISPATCH.LOST_LEASE_COUNT).lt(inline(MAX_FREE_LOST_LEASES)));
   }
 
-  /** The time of the next attempt, if there is to be one. */
+  /** The time of the next attempt if the job is retried. */
   static Field<Instant> retryAt(TransitionRowSql job) {
     Field<Instant> now = job.get(NOW);
     Condition attempted = job.causedBy(Exit.RETRY, Exit.UNKNOWN);
@@ -209,7 +211,10 @@ final class TransitionRulesSql {
     return job.get(NEXT).in(inline(SUCCEEDED), inline(FAILED), inline(CANCELED));
   }
 
-  /** A released job keeps its queue position. For a suspended job, this is the suspension time. */
+  /**
+   * The new due time. A released job keeps its queue position. For a suspended job, this is the
+   * suspension time.
+   */
   static Field<Instant> dueAt(TransitionRowSql job) {
     Condition ready = becomesReady(job);
     Condition released = job.causedBy(Exit.CLAIM_RELEASED, Decision.RELEASED).and(ready);
@@ -239,7 +244,7 @@ final class TransitionRulesSql {
 
   static Field<Short> lostLeaseCount(TransitionRowSql job) {
     Field<Short> count = job.get(DISPATCH.LOST_LEASE_COUNT);
-    return when(freeLostLease(job), count.plus(inline((short) 1))).otherwise(count);
+    return when(uncountedLostLease(job), count.plus(inline((short) 1))).otherwise(count);
   }
 
   /** Counts consecutive failures only. */
@@ -256,7 +261,7 @@ final class TransitionRulesSql {
         .otherwise(inline(PermitState.no_effect));
   }
 
-  /** Whether stored evidence resolves the current attempt, which did not know its outcome. */
+  /** Whether stored evidence resolves the current attempt's ambiguous outcome. */
   static Condition confirmsAttempt(TransitionRowSql job) {
     return job.get(NEXT).eq(inline(SUCCEEDED)).and(job.is(OUTCOME_UNKNOWN));
   }

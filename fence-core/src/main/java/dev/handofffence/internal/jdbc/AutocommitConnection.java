@@ -43,8 +43,8 @@ public final class AutocommitConnection {
   }
 
   /**
-   * Like {@link #with}, but saves the round trip that checks the isolation level. For statements
-   * that check it themselves or do not depend on it.
+   * Like {@link #with}, but saves the round trip that checks the isolation level. Use it for
+   * statements that check it themselves or do not depend on it.
    */
   public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> use) {
     Connection connection = open(source);
@@ -98,7 +98,7 @@ public final class AutocommitConnection {
   private static Connection open(DataSource source) {
     try {
       return source.getConnection();
-    } catch (SQLException | RuntimeException e) { // pools and bad URLs throw unchecked ones
+    } catch (SQLException | RuntimeException e) { // pools and bad URLs cause unchecked exceptions
       throw SqlFailure.ofConnecting(e);
     }
   }

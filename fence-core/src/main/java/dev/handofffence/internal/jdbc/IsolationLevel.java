@@ -4,9 +4,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Checks the isolation level of a borrowed connection. Above READ COMMITTED, a transaction keeps
- * its snapshot while it waits for a lock, and could grant a permit under an epoch that has since
- * been rotated.
+ * Checks the isolation level of a borrowed connection. At REPEATABLE READ and SERIALIZABLE, a
+ * transaction keeps its snapshot while it waits for a lock, and could grant a permit under an epoch
+ * that has since been rotated.
  *
  * <p>Other levels are rejected rather than changed, so that pooled connections keep their settings.
  */

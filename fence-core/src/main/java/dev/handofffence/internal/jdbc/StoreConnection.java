@@ -125,11 +125,11 @@ public final class StoreConnection implements AutoCloseable {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
-      // It is closed already.
+      // The connection is already closed.
     }
   }
 
-  /** Ends the session of a connection that another thread uses, and frees its place in the pool. */
+  /** Terminates a connection that another thread is using, so that the pool can replace it. */
   public static void terminate(Connection connection) {
     try (connection) {
       try {

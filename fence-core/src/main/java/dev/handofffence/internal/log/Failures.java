@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /** Describes exceptions for the log. Omits their messages, which may contain application data. */
 public final class Failures {
 
-  /** Cause chains can be cyclic. */
+  /** Guards against cyclic cause chains. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
   /** An application can put arbitrary text in the SQLSTATE of its own exceptions. */

@@ -37,7 +37,7 @@ public final class OutageLog {
       failures = 0;
     }
     failures++;
-    if (failures == 1 || isWorthRepeating(reason, now - warnedAt)) {
+    if (failures == 1 || shouldLogAgain(reason, now - warnedAt)) {
       log.warn("{} failed: {} (failure {})", subject, reason, failures);
       warned = reason;
       warnedAt = now;
@@ -52,7 +52,7 @@ public final class OutageLog {
     }
   }
 
-  private boolean isWorthRepeating(String reason, long sinceWarning) {
+  private boolean shouldLogAgain(String reason, long sinceWarning) {
     return sinceWarning >= (reason.equals(warned) ? REPEAT_NANOS : CHANGE_NANOS);
   }
 }

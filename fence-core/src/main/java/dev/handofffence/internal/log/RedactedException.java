@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of an exception chain with other messages. Each message starts with the original class.
+ * A copy of an exception chain with redacted messages. Each message starts with the original class.
  */
 final class RedactedException extends RuntimeException {
 
@@ -58,7 +58,7 @@ final class RedactedException extends RuntimeException {
     return text;
   }
 
-  /** Prints like the original. */
+  /** Uses the same format as the original exception. */
   @Override
   @SuppressWarnings("OverrideThrowableToString")
   public String toString() {

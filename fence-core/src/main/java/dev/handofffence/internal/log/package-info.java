@@ -1,4 +1,4 @@
-/** Rate-limited logging that omits application data. */
+/** Exception redaction, logging context and rate-limited outage logs. */
 @NullMarked
 package dev.handofffence.internal.log;
 

@@ -60,7 +60,7 @@ final class CommandSql {
   static final Field<Boolean> VALID_JSON = Columns.named("valid_json", SQLDataType.BOOLEAN);
   static final Field<Long> CHANGED = count().cast(SQLDataType.BIGINT).as("changed");
 
-  /** Allows for an open handoff, which locks its job until the application commits. */
+  /** Long enough to wait for an open handoff, which locks its job until the application commits. */
   private static final String LOCK_TIMEOUT = "10s";
 
   /** Prepares a transaction that the library owns. */

@@ -30,7 +30,7 @@ final class OutcomeRules {
   private final List<Row> permits;
   private final List<Row> earlier;
 
-  /** The last permit that the outcome names by claim or reference. */
+  /** The last permit that matches the outcome's claim or reference. */
   private final Optional<Row> named;
 
   /** Expects the permits and outcomes oldest first. */
@@ -55,7 +55,7 @@ final class OutcomeRules {
     return reference != null && reference.equals(outcome.reference());
   }
 
-  /** Returns the lease generation that the outcome concerns, or 0 if it is unknown. */
+  /** Returns the lease generation that the outcome applies to, or 0 if it is unknown. */
   int generation() {
     return named.map(permit -> permit.get(PERMIT.LEASE_GENERATION)).orElse(0);
   }

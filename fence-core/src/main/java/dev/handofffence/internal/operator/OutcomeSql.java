@@ -80,8 +80,8 @@ final class OutcomeSql {
   static final Script INSERT = Script.of(insertOutcome(), insertEvent());
 
   /**
-   * Notes the outcome on the rows of an unfinished job, and invalidates decisions that did not see
-   * it.
+   * Updates the dispatch row and permit of an unfinished job. Increments the revision, so that
+   * commands based on the previous state are refused.
    */
   static final Script MARK = Script.of(markDispatch(), markPermit());
 

@@ -18,7 +18,10 @@ public final class ReconciliationWriter {
 
   private static final String ACTOR = "reconciler";
 
-  /** Refusals because the job has changed, which do not invalidate evidence of an effect. */
+  /**
+   * The refusals that a concurrent change to the job causes. They do not invalidate evidence of an
+   * effect.
+   */
   private static final Set<Problem> STALE =
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 

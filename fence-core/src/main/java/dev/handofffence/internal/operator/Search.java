@@ -58,7 +58,10 @@ final class Search {
     };
   }
 
-  /** A list uses the key index for a prefix, unless the other candidates are already few. */
+  /**
+   * Chooses the candidates for a list. Uses the key index for a prefix, unless another condition is
+   * more selective.
+   */
   static Source listSource(WorkFilter filter) {
     Source source = source(filter, Source.ALL);
     boolean isLarge = source == Source.ALL || source == Source.SUCCEEDED;

@@ -48,7 +48,7 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Finds jobs in a batch of scopes, newest first. Each query examines a limited number of
- * candidates, however few of them match.
+ * candidates, even if few of them match.
  */
 final class SearchSql {
 
@@ -64,7 +64,10 @@ final class SearchSql {
   /** The candidate set to which the filter is applied. */
   enum Source {
     BY_KEY,
-    /** The last keys with a prefix. Incomplete, so commands must not use it. */
+    /**
+     * A limited number of jobs whose keys have the prefix. The set may be incomplete, so commands
+     * must not use it.
+     */
     BY_KEY_PREFIX,
     BY_ID,
     /** Ready, leased and suspended. */

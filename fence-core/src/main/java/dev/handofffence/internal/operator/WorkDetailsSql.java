@@ -124,7 +124,10 @@ final class WorkDetailsSql {
             .findFirst());
   }
 
-  /** A late outcome does not change the state of a finished job, so the state alone can mislead. */
+  /**
+   * Derives the effect from both the state and the outcomes, because a late outcome does not change
+   * the state of a finished job.
+   */
   private static Effect effect(WorkView work, Rows outcomes) {
     if (work.state() == WorkState.SUCCEEDED) {
       return hasOutcome(outcomes, "rejected", work.changedAt()) ? Effect.UNKNOWN : Effect.YES;

@@ -111,7 +111,9 @@ final class EnqueueCall {
     }
   }
 
-  /** The value is null if the scope, the existing job or the deadline is absent. */
+  /**
+   * Treats null as false. A flag is null if the scope, the existing job or the deadline is absent.
+   */
   private static boolean isTrue(@Nullable Boolean value) {
     return Boolean.TRUE.equals(value);
   }

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the operations of a queue view in the caller's transaction or in a new one. Every write that
- * joins a transaction passes through {@link #join}, which rejects a connection that nobody will
- * commit. Immutable.
+ * joins a transaction passes through {@link #join}, which rejects a connection whose writes would
+ * never be committed. Immutable.
  */
 final class QueueTransactions {
 

@@ -86,11 +86,11 @@ final class ScheduleSql {
                       select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
               .returningResult(SCHEDULE.SCOPE_KEY));
 
-  /** Who saves a schedule. */
+  /** The source of a request to store a schedule. */
   enum Origin {
     APPLICATION,
     STARTING_WORKER,
-    /** Restores a lost declaration without overwriting that of a newer worker. */
+    /** Restores a lost declaration without overwriting a newer worker's declaration. */
     RUNNING_WORKER
   }
 

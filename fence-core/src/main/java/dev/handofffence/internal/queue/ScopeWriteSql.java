@@ -33,7 +33,7 @@ final class ScopeWriteSql {
       SessionSettings.ownSetting(StoreSql.SCOPES).as("scopes");
   private static final Statement READ_SCOPES = Statement.ofRows(select(SCOPES));
 
-  /** Allows for an open handoff, which locks its job until it commits. */
+  /** Long enough to wait for an open handoff, which locks its job until it commits. */
   private static final String LOCK_TIMEOUT = "10s";
 
   private static final Script LOCK =

@@ -17,7 +17,7 @@ record CronRule(CronExpression expression, ZoneRules rules) {
       if (change == null || local.isBefore(change.getDateTimeBefore())) {
         if (expression.matchesEveryHour()) {
           return PlannedRun.of(local.toInstant(offset));
-        } else if (rules.getOffset(local).equals(offset)) { // not the repetition of a local time
+        } else if (rules.getOffset(local).equals(offset)) { // first occurrence of this local time
           return new PlannedRun(local.toInstant(offset), local.toString());
         }
       } else if (!expression.matchesEveryHour() && local.isBefore(change.getDateTimeAfter())) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What one transaction does with the due runs of a schedule.
+ * The due runs of a schedule that one transaction enqueues or skips.
  *
  * @param next the first run that is neither enqueued nor skipped; still due after a long outage
  */

@@ -52,7 +52,7 @@ public interface ColumnDecoder {
   /**
    * Returns the decoder of a column.
    *
-   * @throws IllegalArgumentException when columns of its type cannot be read
+   * @throws IllegalArgumentException if the column's type is not supported
    */
   static ColumnDecoder of(Field<?> field) {
     return of(field.getConverter(), field);
@@ -63,7 +63,7 @@ public interface ColumnDecoder {
     ColumnDecoder raw = EnumType.class.isAssignableFrom(type) ? literal(type) : BY_TYPE.get(type);
     if (raw == null) {
       throw new IllegalArgumentException(
-          "Column " + field.getName() + " is of " + type.getName() + ", which cannot be read");
+          "Column " + field.getName() + " has the unsupported type " + type.getName());
     }
     return (rows, column) -> converter.from(type.cast(raw.read(rows, column)));
   }
@@ -94,7 +94,7 @@ public interface ColumnDecoder {
   private static @Nullable Instant instant(ResultSet rows, int column) throws SQLException {
     OffsetDateTime time = rows.getObject(column, OffsetDateTime.class);
     if (OffsetDateTime.MAX.equals(time) || OffsetDateTime.MIN.equals(time)) {
-      throw new IllegalArgumentException("An infinite time is not an instant");
+      throw new IllegalArgumentException("Cannot convert an infinite timestamp to an Instant");
     }
     return time == null ? null : time.toInstant();
   }

@@ -23,7 +23,7 @@ public final class Row {
    *
    * @throws IllegalArgumentException if the statement has no such column
    */
-  @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was made by the field's type
+  @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was chosen for the field's type
   public <T> T get(Field<T> field) {
     return (T) values[offset + columns.indexOf(field)];
   }

@@ -31,7 +31,7 @@ public final class RowDecoder {
   /**
    * Reads all rows.
    *
-   * @throws IllegalStateException when they do not have as many columns as the statement
+   * @throws IllegalStateException if the column count differs from the statement's
    */
   public Rows decode(ResultSet rows) throws SQLException {
     requireWidth(rows.getMetaData().getColumnCount());
@@ -47,7 +47,7 @@ public final class RowDecoder {
   private void requireWidth(int found) {
     if (found != width()) {
       throw new IllegalStateException(
-          "Rows have " + found + " columns where " + names() + " are expected");
+          "Expected the columns " + names() + ", but found " + found + " columns");
     }
   }
 

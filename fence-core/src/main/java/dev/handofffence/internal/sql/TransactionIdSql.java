@@ -6,7 +6,7 @@ import org.jooq.Field;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** The id of the current transaction, in 64 bits. */
+/** Reads the 64-bit ID of the current transaction. */
 public final class TransactionIdSql {
 
   private static final Field<Boolean> IS_ASSIGNED =

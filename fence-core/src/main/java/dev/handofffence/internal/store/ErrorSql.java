@@ -24,7 +24,7 @@ import org.jooq.Field;
 /** Stores the exceptions of application code. */
 public final class ErrorSql {
 
-  /** Later errors of a job and source overwrite the last row. */
+  /** The maximum number of rows per job and source. Further errors overwrite the last row. */
   private static final int MAX_ROWS = 25;
 
   /** An error to store. See the comments on {@code durable.attempt_error}. */

@@ -65,7 +65,10 @@ public final class LookupSql {
                       .limit(inline(1))))
           .as("code");
 
-  /** The last pending operation of the job in {@code work}. A failover may have lost its permit. */
+  /**
+   * The provider's reference for the job's last pending operation. A failover may have lost its
+   * permit.
+   */
   public static final Field<String> REFERENCE =
       coalesce(
               field(

@@ -12,7 +12,8 @@ public final class ProviderKey {
 
   /**
    * Returns a digest in the layout of a version 4 UUID, which some providers require. The
-   * fingerprint separates requests that reuse a key because a failover rewound a sequence.
+   * fingerprint distinguishes different requests with the same key, which can occur after a
+   * failover resets an application's sequence.
    */
   public static UUID of(
       UUID storeId, String scope, String contract, String key, byte[] fingerprint) {

@@ -58,7 +58,8 @@ public final class WakeSql {
   private WakeSql() {}
 
   /**
-   * For each contract name in the array, wakes another random idle worker that runs that contract.
+   * For each contract name in the array, wakes a different idle worker, chosen at random from those
+   * that run the contract.
    */
   public static Statement notifyOnePerElement(Param<String[]> contracts) {
     Field<String> contract = field(name("contract_name"), SQLDataType.VARCHAR);

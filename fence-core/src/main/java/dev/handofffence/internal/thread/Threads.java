@@ -66,11 +66,11 @@ public final class Threads {
   public static void awaitUninterruptibly(Object monitor, long nanos) {
     long until = System.nanoTime() + nanos;
     boolean interrupted = false;
-    boolean waits = true;
-    while (waits) {
+    boolean waiting = true;
+    while (waiting) {
       try {
         TimeUnit.NANOSECONDS.timedWait(monitor, Math.max(1_000_000, until - System.nanoTime()));
-        waits = false;
+        waiting = false;
       } catch (InterruptedException e) {
         interrupted = true;
       }

@@ -20,10 +20,10 @@ final class ActiveReconciliations {
 
   private static final int EXECUTORS_PER_RECONCILER = 4;
 
-  /** A contract can use the slots of this many scopes at once. */
+  /** The slot limit of a contract, as a multiple of the limit per scope. */
   private static final int SCOPES_PER_CONTRACT = 4;
 
-  /** A slot is awaited only while its call is younger than this. */
+  /** A call that has run this long is slow, and other jobs stop waiting for its slot. */
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int slots;
@@ -59,7 +59,9 @@ final class ActiveReconciliations {
         : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " reconcilers are stuck"));
   }
 
-  /** Waits briefly for a slot. Returns false if slow calls occupy all that the job could use. */
+  /**
+   * Waits briefly for a slot. Returns false if slow calls occupy every slot that the job could use.
+   */
   synchronized boolean awaitSlot(Due due) {
     Predicate<Call> ofContract = call -> call.due.contractKey() == due.contractKey();
     return awaitSlot(ofContract.and(call -> call.due.scopeKey() == due.scopeKey()), 1)

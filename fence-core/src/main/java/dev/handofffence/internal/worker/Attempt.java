@@ -289,8 +289,8 @@ final class Attempt {
   }
 
   /**
-   * Whether losing the outcome in a crash would suspend the job instead of retrying it, or flow
-   * control depends on the outcome.
+   * Whether to record the outcome immediately. This applies if flow control depends on it, or if
+   * losing it in a crash would suspend the job.
    */
   boolean isUrgent() {
     return !mayBeRepeated(terms) || exit == Exit.THROTTLED || hasProvider();

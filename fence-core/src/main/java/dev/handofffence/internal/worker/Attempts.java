@@ -285,14 +285,14 @@ final class Attempts {
   }
 
   /** An interrupted thread returns to its pool instead of running another attempt. */
-  private @Nullable Attempt nextOnThisThread(long lastedNanos) {
+  private @Nullable Attempt nextOnThisThread(long elapsedNanos) {
     if (Thread.currentThread().isInterrupted()) {
       freeSlot();
       startWaiting();
       return null;
     }
     synchronized (this) {
-      meanNanos += (lastedNanos - meanNanos) / SMOOTHING_DIVISOR;
+      meanNanos += (elapsedNanos - meanNanos) / SMOOTHING_DIVISOR;
       used--;
       Attempt next = nextPrefetched();
       if (next == null || shouldPrefetch()) {

@@ -117,7 +117,7 @@ final class Claimer {
           scheduler.next(contract -> canPrefetch(contract) != needsSlot);
       claim(partitions, slots, claimed);
       needsPoll |=
-          !claimed.isEmpty() || partitions.stream().anyMatch(PartitionCursor::beginsMidway);
+          !claimed.isEmpty() || partitions.stream().anyMatch(PartitionCursor::isAfterStart);
       return needsPoll || !scheduler.isEmpty() ? Found.WORK : Found.NOTHING;
     } finally {
       attempts.start(claimed, reserved);

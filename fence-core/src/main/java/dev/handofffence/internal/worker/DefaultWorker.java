@@ -294,7 +294,7 @@ final class DefaultWorker implements Worker {
 
   @Override
   public boolean drain(Duration timeout) {
-    beginToDrain();
+    startDraining();
     return awaitEnd(timeout);
   }
 
@@ -304,7 +304,7 @@ final class DefaultWorker implements Worker {
       long at = System.nanoTime() + timeout.toNanos();
       stopDeadline = at - stopDeadline < 0 ? at : stopDeadline;
     }
-    beginToDrain();
+    startDraining();
     engine.cancelAll();
     completions.abortAll();
     context.signals().execute(stop::cancel);
@@ -322,7 +322,7 @@ final class DefaultWorker implements Worker {
     return Threads.await(ended, timeout) && !timedOut;
   }
 
-  private synchronized void beginToDrain() {
+  private synchronized void startDraining() {
     if (!draining) {
       Threads.start("stop", this::shutDown);
       draining = true; // set afterward, so that the next call retries if thread creation fails

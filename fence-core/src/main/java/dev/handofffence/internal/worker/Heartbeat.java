@@ -154,7 +154,10 @@ final class Heartbeat {
     }
   }
 
-  /** Skips the additional heartbeats that report a change between idle and busy. */
+  /**
+   * Flushes statistics with regular heartbeats only, not with those that report a change between
+   * idle and busy.
+   */
   private void recordStatistics() {
     if (nextFlushAt - System.nanoTime() <= 0) {
       nextFlushAt = nextHeartbeatAt;
@@ -166,7 +169,7 @@ final class Heartbeat {
     }
   }
 
-  /** To a poll, a hidden or partly copied queue looks like an empty one. */
+  /** Detects hidden or missing rows, which a poll cannot distinguish from an empty queue. */
   private void checkIntegrity() throws SQLException {
     if (nextIntegrityCheckAt - System.nanoTime() <= 0) {
       List<String> problems = connection.inOneRoundTrip(IntegritySql::sample);
@@ -180,14 +183,14 @@ final class Heartbeat {
   /** Warns once if the role bypasses row-level security, which would otherwise go unnoticed. */
   private void warnIfPrivileged() throws SQLException {
     if (!roleChecked) {
-      Set<String> powers = connection.inOneRoundTrip(RoleInspection::powers);
+      Set<String> attributes = connection.inOneRoundTrip(RoleInspection::privilegedAttributes);
       roleChecked = true;
-      powers.retainAll(BYPASS_ATTRIBUTES);
-      if (!powers.isEmpty()) {
+      attributes.retainAll(BYPASS_ATTRIBUTES);
+      if (!attributes.isEmpty()) {
         LOG.warn(
             "The runtime role has {}: row-level security does not isolate scopes from it. Connect"
                 + " as a role without that attribute.",
-            String.join(", ", powers));
+            String.join(", ", attributes));
       }
     }
   }

@@ -22,7 +22,7 @@ final class Loop {
 
   private static final long OUT_OF_MEMORY_DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
-  private static final HealthIssue UNNAMED =
+  private static final HealthIssue UNKNOWN_FAILURE =
       new HealthIssue(Problem.STORE_UNAVAILABLE, "a failure that could not be described");
 
   /** A far-future wake time, so that {@link #wakeBy} always signals during an iteration. */
@@ -174,7 +174,7 @@ final class Loop {
       outage.failed(detail.text());
       return failing.next();
     } catch (Throwable again) {
-      issue = UNNAMED;
+      issue = UNKNOWN_FAILURE;
       return OUT_OF_MEMORY_DELAY_NANOS;
     }
   }

@@ -48,7 +48,7 @@ final class OutcomeWriter {
   /** A transaction that an executor left open must not block other outcomes. */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(50);
 
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int MAX_DOUBLINGS = 6;
 
   /** This many consecutive rejections of different outcomes count as an outage. */
@@ -58,7 +58,7 @@ final class OutcomeWriter {
   private final StoreConnection connection;
   private final boolean retainsDuringOutage;
   private final Loop loop = new Loop("outcomes", "Recording outcomes", this::iterate, this::end);
-  private final Queue<Attempt> ended = new ConcurrentLinkedQueue<>();
+  private final Queue<Attempt> incoming = new ConcurrentLinkedQueue<>();
 
   private volatile boolean closed;
 
@@ -67,10 +67,10 @@ final class OutcomeWriter {
 
   private final List<Retry> retries = new ArrayList<>();
   private long sendAt;
-  private int refusedInARow;
+  private int consecutiveRejections;
 
   /** An outcome that is retried individually. */
-  private record Retry(Attempt attempt, int tries, long dueAt, boolean wasRefused) {
+  private record Retry(Attempt attempt, int count, long dueAt, boolean wasRejected) {
 
     static Retry now(Attempt attempt) {
       return new Retry(attempt, 0, System.nanoTime(), false);
@@ -99,18 +99,18 @@ final class OutcomeWriter {
 
   /** Queues an outcome. Blocks and retries if the JVM is out of memory. */
   void add(Attempt attempt) {
-    while (!offered(attempt)) {
+    while (!tryOffer(attempt)) {
       Threads.pause(Duration.ofMillis(10));
     }
     loop.wakeBy(System.nanoTime() + (attempt.isUrgent() ? 0 : BATCH_WINDOW_NANOS));
     if (closed) {
-      dropRest();
+      dropQueued();
     }
   }
 
-  private boolean offered(Attempt attempt) {
+  private boolean tryOffer(Attempt attempt) {
     try {
-      return ended.offer(attempt);
+      return incoming.offer(attempt);
     } catch (OutOfMemoryError e) {
       return false;
     }
@@ -119,33 +119,33 @@ final class OutcomeWriter {
   private long iterate() throws SQLException {
     try {
       connection.open();
-      gather(System.nanoTime());
+      fillBuffer(System.nanoTime());
       boolean isDue = !buffer.isEmpty() && sendAt - System.nanoTime() <= 0;
       if (isDue || buffer.size() >= BATCH) {
         Threads.pause(FLUSH_DELAY);
-        gather(System.nanoTime());
+        fillBuffer(System.nanoTime());
         sendBatch(buffer.subList(0, Math.min(BATCH, buffer.size())));
       }
       sendRetries();
       connection.open(); // a rejected outcome may have closed the connection
     } catch (SQLException | RuntimeException | Error e) {
       if (!retainsDuringOutage) {
-        giveUp(HealthIssue.of(e), attempt -> !attempt.hasLease(System.nanoTime()));
+        drop(HealthIssue.of(e), attempt -> !attempt.hasLease(System.nanoTime()));
       }
       throw e;
     }
-    return untilNext();
+    return nanosUntilNextSend();
   }
 
-  private void gather(long now) {
-    for (Attempt next = ended.poll(); next != null; next = ended.poll()) {
+  private void fillBuffer(long now) {
+    for (Attempt next = incoming.poll(); next != null; next = incoming.poll()) {
       long due = now + (next.isUrgent() ? 0 : BATCH_WINDOW_NANOS);
       sendAt = buffer.isEmpty() || due - sendAt < 0 ? due : sendAt;
       buffer.add(next);
     }
   }
 
-  private long untilNext() {
+  private long nanosUntilNextSend() {
     long now = System.nanoTime();
     long next = buffer.isEmpty() ? IDLE_NANOS : sendAt - now;
     for (Retry each : retries) {
@@ -167,7 +167,7 @@ final class OutcomeWriter {
         if (next == null) {
           retries.add(Retry.now(batch.get(i)));
         } else {
-          recorded(batch.get(i), next);
+          onRecorded(batch.get(i), next);
         }
       }
     } catch (SQLException | RuntimeException | Error e) {
@@ -190,21 +190,21 @@ final class OutcomeWriter {
   private void send(Retry retry) throws SQLException {
     Attempt attempt = retry.attempt;
     try {
-      recorded(
+      onRecorded(
           attempt,
           connection.inOneRoundTrip(
               c -> OutcomeRecorder.finish(leases, c, attempt.outcome(), LOCK_TIMEOUT)));
       retries.remove(retry);
     } catch (UnusableStoreException e) { // this worker can no longer record any outcome
-      giveUp(HealthIssue.of(e), any -> true);
+      drop(HealthIssue.of(e), any -> true);
       throw e;
     } catch (SQLException | RuntimeException | Error e) {
       FailureKind kind = FailureKind.of(e);
       if (kind == FailureKind.BUSY) {
-        scheduleRetry(retry, retry.wasRefused);
+        scheduleRetry(retry, retry.wasRejected);
       } else if (kind.mayConcernOneRow()) {
-        refused(retry, e);
-        if (refusedInARow >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
+        onRejected(retry, e);
+        if (consecutiveRejections >= OUTAGE_THRESHOLD && !retries.isEmpty()) {
           throw e; // marks the loop as failing, which stops claiming
         }
       } else {
@@ -213,15 +213,15 @@ final class OutcomeWriter {
     }
   }
 
-  private void scheduleRetry(Retry retry, boolean wasRefused) {
-    long pause = FIRST_PAUSE_NANOS << Math.min(retry.tries, MAX_DOUBLINGS);
+  private void scheduleRetry(Retry retry, boolean wasRejected) {
+    long pause = INITIAL_BACKOFF_NANOS << Math.min(retry.count, MAX_DOUBLINGS);
     retries.remove(retry);
-    retries.add(new Retry(retry.attempt, retry.tries + 1, System.nanoTime() + pause, wasRefused));
+    retries.add(new Retry(retry.attempt, retry.count + 1, System.nanoTime() + pause, wasRejected));
   }
 
-  private void refused(Retry retry, Throwable failure) {
-    if (!retry.wasRefused) {
-      refusedInARow++;
+  private void onRejected(Retry retry, Throwable failure) {
+    if (!retry.wasRejected) {
+      consecutiveRejections++;
       LOG.warn(
           "Failed to record the outcome of job {}: {}",
           retry.attempt.workId(),
@@ -235,14 +235,14 @@ final class OutcomeWriter {
     }
   }
 
-  private void recorded(Attempt attempt, NextState next) {
-    refusedInARow = 0;
+  private void onRecorded(Attempt attempt, NextState next) {
+    consecutiveRejections = 0;
     attempt.engine().closed(attempt, next);
   }
 
   /** Drops outcomes and leaves their jobs to lease recovery. */
-  private void giveUp(HealthIssue reason, Predicate<Attempt> condition) {
-    gather(System.nanoTime());
+  private void drop(HealthIssue reason, Predicate<Attempt> condition) {
+    fillBuffer(System.nanoTime());
     List<Attempt> dropped =
         Stream.concat(buffer.stream(), retries.stream().map(Retry::attempt))
             .filter(condition)
@@ -260,11 +260,11 @@ final class OutcomeWriter {
   private void end() {
     closed = true;
     connection.close();
-    dropRest();
+    dropQueued();
   }
 
-  private void dropRest() {
-    for (Attempt next = ended.poll(); next != null; next = ended.poll()) {
+  private void dropQueued() {
+    for (Attempt next = incoming.poll(); next != null; next = incoming.poll()) {
       next.engine().closed(next, null);
     }
   }

@@ -21,7 +21,10 @@ final class PoolSize {
 
   private static final int HELD_UNDER_LOAD = 3;
 
-  /** The fewest callback slots that leave one for another scope and one for another contract. */
+  /**
+   * The minimum number of callback slots. It leaves one slot for other scopes and one for other
+   * contracts.
+   */
   private static final int MIN_CALLBACKS = 4;
 
   /** The size getters of HikariCP, Commons DBCP, Tomcat and c3p0. */

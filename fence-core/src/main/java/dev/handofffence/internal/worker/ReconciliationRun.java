@@ -69,13 +69,14 @@ final class ReconciliationRun {
         StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       boolean found = true;
       while (found && shouldContinue()) {
-        found = round(dispatcher, runtime);
+        found = processBatch(dispatcher, runtime);
       }
     }
   }
 
   /** Processes one batch. Returns whether it contained a job that this run had not tried. */
-  private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
+  private boolean processBatch(StoreConnection dispatcher, StoreConnection runtime)
+      throws SQLException {
     List<Due> found = dispatcher.inOneRoundTrip(c -> store.find(c, BATCH));
     dispatcher.close(); // the runtime connection may come from the same pool
     List<Due> untried = found.stream().filter(due -> !tried.contains(due)).toList();
@@ -97,7 +98,7 @@ final class ReconciliationRun {
     return !untried.isEmpty();
   }
 
-  /** A running executor could still cause the effect after the provider has denied it. */
+  /** A running executor could still cause the effect after the provider has reported none. */
   private boolean isBusy(Due due) {
     return context.activeReconciliations().isOpen(due.workId())
         || context.attempts().has(due.workId());
@@ -123,13 +124,13 @@ final class ReconciliationRun {
 
   /** An application's thread pool can throw anything, even after it has started the task. */
   private void execute(AmbiguousWork work, ReconcilerCall call) {
-    AtomicBoolean begun = new AtomicBoolean();
+    AtomicBoolean started = new AtomicBoolean();
     try {
       context
           .executor()
           .execute(
               () -> {
-                if (begun.compareAndSet(false, true)) {
+                if (started.compareAndSet(false, true)) {
                   try {
                     call.run(cancellation);
                   } finally {
@@ -143,7 +144,7 @@ final class ReconciliationRun {
           work.workId(),
           Failures.describe(e),
           context.config().redact(e).throwable());
-      if (begun.compareAndSet(false, true)) {
+      if (started.compareAndSet(false, true)) {
         end(work);
       }
     }

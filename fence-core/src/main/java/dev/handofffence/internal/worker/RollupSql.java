@@ -22,7 +22,7 @@ import org.jooq.impl.SQLDataType;
 /** Writes statistics. Nothing is written on a store or epoch mismatch. */
 final class RollupSql {
 
-  /** What attempts are grouped by. See {@code durable.attempt_rollup}. */
+  /** The grouping key of attempts. See {@code durable.attempt_rollup}. */
   record Cause(String contract, String kind, String code, String exceptionClass) {}
 
   /** Attempts with the same cause. Times are values of {@link System#nanoTime}. */
@@ -33,7 +33,10 @@ final class RollupSql {
     }
   }
 
-  /** The last age is computed first, so that it never exceeds the first age. */
+  /**
+   * The age of the newest attempt is computed before that of the oldest, so that it is never the
+   * larger of the two.
+   */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(
           List.of(

@@ -51,8 +51,8 @@ final class Rollups {
             kind,
             Objects.requireNonNullElse(attempt.code(), "unspecified"),
             attempt.error().map(ApplicationError::exceptionClass).orElse(""));
-    boolean fits = counts.size() < MAX_CAUSES || counts.containsKey(cause);
-    count(fits ? cause : new Cause(contract, kind, "(other)", ""), attempt);
+    boolean hasCapacity = counts.size() < MAX_CAUSES || counts.containsKey(cause);
+    count(hasCapacity ? cause : new Cause(contract, kind, "(other)", ""), attempt);
   }
 
   private synchronized void count(Cause cause, Attempt attempt) {

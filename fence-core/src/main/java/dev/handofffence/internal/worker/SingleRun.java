@@ -82,7 +82,7 @@ final class SingleRun {
       }
     }
     if (found == Found.NOTHING && engine.stats().claimed() == 0) {
-      // Neither a claim nor a heartbeat has looked for a failover.
+      // Neither a claim nor a heartbeat has checked for a failover.
       engine
           .runtime()
           .inOneRoundTrip(

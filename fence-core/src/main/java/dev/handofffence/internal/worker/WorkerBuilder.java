@@ -46,15 +46,15 @@ public final class WorkerBuilder implements Worker.Builder {
   private @Nullable SingleRun singleRun;
 
   public WorkerBuilder(WorkQueue queue) {
-    if (!(queue.unwrap() instanceof StoreQueue ours)) {
+    if (!(queue.unwrap() instanceof StoreQueue storeQueue)) {
       throw Arguments.invalid("queue.unwrap() must return a queue created by WorkQueue.builder()");
     }
-    if (ours.isScoped()) {
+    if (storeQueue.isScoped()) {
       throw Arguments.invalid(
           "queue must have the default scope, because a worker runs the jobs of all"
               + " scopes. There is one store per database; give separate deployments separate databases");
     }
-    this.queueContext = ours.context();
+    this.queueContext = storeQueue.context();
     this.dispatcher = queueContext.database();
     int wanted = SLOTS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
     this.concurrency = PoolSize.fitting(queueContext.database(), Math.min(MAX_CONCURRENCY, wanted));

@@ -57,9 +57,7 @@ final class WorkerSql {
       Script.of(
           Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.flushesCommit(false))), StoreSql.READ);
 
-  /**
-   * A worker's first contact with a new server. Recovery takes time in proportion to the backlog.
-   */
+  /** Detects a failover and recovers from it. The recovery time grows with the backlog. */
   private static final Script CHECK_SERVER =
       Script.of(
           Statement.of(select(SessionSettings.setLocally("statement_timeout", inline("0")))),

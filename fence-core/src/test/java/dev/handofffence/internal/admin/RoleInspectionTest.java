@@ -17,8 +17,8 @@ class RoleInspectionTest {
     try (Connection acting =
             PostgresServer.actingAs(DurableDatabase.RUNTIME, database.superuser()).getConnection();
         Connection runtime = database.runtime().getConnection()) {
-      assertThat(RoleInspection.powers(acting)).contains("SUPERUSER");
-      assertThat(RoleInspection.powers(runtime)).isEmpty();
+      assertThat(RoleInspection.privilegedAttributes(acting)).contains("SUPERUSER");
+      assertThat(RoleInspection.privilegedAttributes(runtime)).isEmpty();
     }
   }
 }

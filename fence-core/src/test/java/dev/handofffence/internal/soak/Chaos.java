@@ -141,7 +141,7 @@ final class Chaos {
         startWorkers();
       }
       case CRASH_SERVER -> server.restart();
-      case RESTART_SERVER -> server.restartInOrder();
+      case RESTART_SERVER -> server.restartGracefully();
       case DISABLE_SCOPE -> disableScope();
       case ROTATE_EPOCH -> rotateEpoch();
       case BACK_UP -> backUp();

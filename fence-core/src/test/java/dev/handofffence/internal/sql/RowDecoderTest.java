@@ -133,7 +133,7 @@ class RowDecoderTest {
 
     assertThatThrownBy(() -> Statement.ofRows(DSL.select(range)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("java.lang.Object, which cannot be read");
+        .hasMessageContaining("unsupported type java.lang.Object");
   }
 
   @ParameterizedTest
@@ -143,7 +143,7 @@ class RowDecoderTest {
 
     assertThatThrownBy(() -> query(month, AS_TEXT, rows -> decode(rows, month)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("Not an exact length of time");
+        .hasMessageContaining("Cannot convert an interval with months or years to a Duration");
   }
 
   @ParameterizedTest
@@ -208,7 +208,7 @@ class RowDecoderTest {
                 queryAll(
                     List.of(one, one), AS_TEXT, rows -> new RowDecoder(List.of(one)).decode(rows)))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("Rows have 2 columns where [1] are expected");
+        .hasMessageContaining("Expected the columns [1], but found 2 columns");
   }
 
   private static Rows rowOf(List<Field<?>> fields, @Nullable Object... values) {

@@ -34,7 +34,8 @@ public final class DurationConverter extends AbstractConverter<YearToSecond, Dur
       return null;
     }
     if (interval.getYears() != 0 || interval.getMonths() != 0) {
-      throw new IllegalArgumentException("Not an exact length of time: " + interval);
+      throw new IllegalArgumentException(
+          "Cannot convert an interval with months or years to a Duration: " + interval);
     }
     long nanos = interval.toDuration().toNanos();
     return Duration.of(Math.floorDiv(nanos + 500, 1000), ChronoUnit.MICROS);

@@ -35,6 +35,6 @@ class DurationConverterTest {
 
     assertThatThrownBy(() -> converter.from(month))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("Not an exact length of time");
+        .hasMessageContaining("Cannot convert an interval with months or years to a Duration");
   }
 }

@@ -57,7 +57,7 @@ public final class Benchmarks {
     try (var server = PostgresServer.startDurable()) {
       DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES)
           .execute("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
-      server.restartInOrder();
+      server.restartGracefully();
       benchmarks.report.addNote(
           "The embedded server is not an optimized build. Set `"
               + URL_VARIABLE

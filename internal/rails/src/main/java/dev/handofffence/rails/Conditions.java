@@ -10,9 +10,9 @@ final class Conditions {
   private Conditions() {}
 
   static void requireJdk(int feature) {
-    int here = Runtime.version().feature();
-    if (here < feature) {
-      throw new RailException("needs JDK " + feature + " or newer in JAVA_HOME; this is " + here);
+    int actual = Runtime.version().feature();
+    if (actual < feature) {
+      throw new RailException("needs JDK " + feature + " or newer in JAVA_HOME; this is " + actual);
     }
   }
 

@@ -14,7 +14,7 @@ final class Console {
 
   private Console() {}
 
-  static void say(String line) {
+  static void print(String line) {
     System.out.println(line);
   }
 
@@ -30,7 +30,7 @@ final class Console {
   static void tail(Path log) {
     try {
       List<String> lines = Files.readAllLines(log);
-      lines.subList(Math.max(0, lines.size() - TAIL), lines.size()).forEach(Console::say);
+      lines.subList(Math.max(0, lines.size() - TAIL), lines.size()).forEach(Console::print);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -70,7 +70,7 @@ final class Consumers {
     try {
       run.maven(step, project, arguments("verify", more));
     } finally {
-      run.gather(project);
+      run.collectResults(project);
     }
   }
 

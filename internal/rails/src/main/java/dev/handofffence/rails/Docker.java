@@ -7,7 +7,7 @@ final class Docker {
 
   private Docker() {}
 
-  static void need() {
+  static void requireAvailable() {
     if (!DockerClientFactory.instance().isDockerAvailable()) {
       throw new RailException("needs Docker, which is not available");
     }

@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Code that must not compile against the published artifacts, and must fail for the right reason.
+ * Verifies that code that uses internal classes fails to compile against the published artifacts,
+ * with the expected errors.
  */
 record EncapsulationCheck(RailRun run, Consumers consumers) {
 

@@ -23,17 +23,17 @@ record GettingStartedRail(Versions versions) implements Rail {
     Path source = publication.source();
     Repository repository = publication.repository();
     try {
-      run.maven("run the tutorials", source, follow(run, repository));
+      run.maven("run the tutorials", source, tutorialArguments(run, repository));
     } finally {
-      run.gather(source);
+      run.collectResults(source);
     }
-    repository.requireOnlyWhatIsPublished();
+    repository.requirePublishedModules();
     Conditions.allPassed(run);
     Conditions.noneSkipped(run);
   }
 
   /** Runs only the tutorial tests and installs nothing. */
-  private static List<String> follow(RailRun run, Repository repository) {
+  private static List<String> tutorialArguments(RailRun run, Repository repository) {
     return List.of(
         "install",
         "-Pgetting-started",

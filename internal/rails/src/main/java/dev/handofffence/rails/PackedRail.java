@@ -22,7 +22,7 @@ record PackedRail(Versions versions) implements Rail {
     consumers.plain();
     new EncapsulationCheck(run, consumers).attempt();
     new ApiBaseline(run, publication).compare();
-    publication.repository().requireOnlyWhatIsPublished();
+    publication.repository().requirePublishedModules();
     Conditions.allPassed(run);
     Conditions.noneSkipped(run);
   }

@@ -35,7 +35,7 @@ record PgjdbcRail(Versions versions) implements Rail {
     try {
       run.maven("test with the oldest pgjdbc", source, arguments(run, driver));
     } finally {
-      run.gather(source);
+      run.collectResults(source);
     }
   }
 

@@ -8,7 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 
 /**
- * One version, published for the consumers of a rail.
+ * A version of the library that is published locally for a rail's consumer projects.
  *
  * @param source where it was built
  * @param repository where it was published
@@ -27,12 +27,12 @@ record Publication(Path source, Repository repository) {
   /** Builds a copy of the source tree and publishes it under the given version. */
   static Publication publish(RailRun run, String folder, String into, String version)
       throws IOException {
-    Console.say("  version " + version);
+    Console.print("  version " + version);
     Path source = run.copySource(folder);
     Repository repository = new Repository(run.path(into), version);
     run.maven("publish " + folder, source, arguments(repository));
     run.artifact(repository.artifacts());
-    repository.requireOnlyWhatIsPublished();
+    repository.requirePublishedModules();
     return new Publication(source, repository);
   }
 

@@ -32,7 +32,7 @@ record PublishedPom(Path file) {
   void require() throws IOException {
     String text = Files.readString(file).replace("${project.version}", "");
     if (text.contains("<parent>") || text.contains("${")) {
-      throw new RailException("needs its parent: " + file.getFileName());
+      throw new RailException("POM is not self-contained: " + file.getFileName());
     }
     Document pom = parse();
     List<String> missing = DESCRIPTION.stream().filter(path -> isEmpty(pom, path)).toList();

@@ -19,7 +19,7 @@ public final class RailMain {
     try {
       return run(Rails.named(name));
     } catch (RailException | IOException e) {
-      Console.say(String.valueOf(e.getMessage()));
+      Console.print(String.valueOf(e.getMessage()));
       return 1;
     }
   }
@@ -32,7 +32,7 @@ public final class RailMain {
             .toList();
     MavenLauncher maven =
         new MavenLauncher(Path.of(System.getProperty("rail.maven")), commonArguments);
-    Console.say("rail " + rail.name());
+    Console.print("rail " + rail.name());
     RailRun run = new RailRun(rail.name(), root, maven);
     return finish(rail, run);
   }
@@ -43,14 +43,14 @@ public final class RailMain {
       rail.run(run);
     } catch (RailException | IOException e) {
       run.failed(String.valueOf(e.getMessage()));
-      Console.say("rail " + rail.name() + " FAILED: " + e.getMessage());
+      Console.print("rail " + rail.name() + " FAILED: " + e.getMessage());
       return 1;
     } catch (RuntimeException | Error e) {
       run.failed(e.toString());
       throw e;
     }
     run.passed();
-    Console.say("rail " + rail.name() + " passed: " + run.evidence());
+    Console.print("rail " + rail.name() + " passed: " + run.evidence());
     return 0;
   }
 }

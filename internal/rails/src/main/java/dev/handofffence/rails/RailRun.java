@@ -92,8 +92,8 @@ final class RailRun {
   }
 
   /** Collects test counts and server properties from a finished build. */
-  void gather(Path tested) throws IOException {
-    tests = tests.plus(TestCounts.below(tested));
+  void collectResults(Path tested) throws IOException {
+    tests = tests.plus(TestCounts.sumReports(tested));
     servers = ServerFacts.in(facts());
   }
 

@@ -41,7 +41,7 @@ final class Rails {
                   "-Dfence.test.server=testcontainers",
                   "-D" + IMAGE + '=' + VERSIONS.get(IMAGE)),
               true,
-              Docker::need,
+              Docker::requireAvailable,
               Rails::strict),
           embedded("pg16", "16"),
           embedded("pg17", "17"),

@@ -30,7 +30,7 @@ record Repository(Path folder, String version) {
   }
 
   /** Requires exactly the published modules, each with all artifacts and a valid POM. */
-  void requireOnlyWhatIsPublished() throws IOException {
+  void requirePublishedModules() throws IOException {
     Set<String> expected = new TreeSet<>(Published.LIBRARIES);
     expected.add(Published.BOM);
     Set<String> modules = modules();

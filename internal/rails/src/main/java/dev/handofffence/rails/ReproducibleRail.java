@@ -5,7 +5,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Builds what is published twice, in two folders and two time zones, and compares every byte. */
+/**
+ * Builds the published artifacts twice, in different directories and time zones, and verifies that
+ * they are identical.
+ */
 record ReproducibleRail() implements Rail {
 
   private static final String VERSION = "0.0.0-reproducible";

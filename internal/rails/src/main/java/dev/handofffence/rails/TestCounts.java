@@ -11,19 +11,19 @@ import org.w3c.dom.Element;
 import org.xml.sax.SAXException;
 
 /**
- * Counts of Surefire's reports.
+ * Test totals from Surefire reports.
  *
- * @param run all tests that have a report, the skipped ones included
- * @param failed assertions that did not hold
- * @param errors anything else that was thrown
- * @param skipped disabled or aborted by an assumption
+ * @param run all reported tests, including skipped ones
+ * @param failed tests with a failed assertion
+ * @param errors tests that threw an unexpected exception
+ * @param skipped tests that were disabled or aborted by an assumption
  */
 record TestCounts(int run, int failed, int errors, int skipped) {
 
   static final TestCounts NONE = new TestCounts(0, 0, 0, 0);
 
   /** Sums all Surefire reports under a directory. */
-  static TestCounts below(Path folder) throws IOException {
+  static TestCounts sumReports(Path folder) throws IOException {
     List<Path> reports;
     try (Stream<Path> files = Files.walk(folder)) {
       reports = files.filter(TestCounts::isReport).toList();

@@ -35,7 +35,7 @@ record TestRail(
     try {
       run.maven("build and test", source, all);
     } finally {
-      run.gather(source);
+      run.collectResults(source);
     }
     run.artifact(Published.jars(source));
     Conditions.allPassed(run);

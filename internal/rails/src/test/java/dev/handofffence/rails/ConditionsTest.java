@@ -34,7 +34,7 @@ class ConditionsTest {
   void reportsOfAllModules_areCounted() throws IOException {
     report("a", 3, 0, 0, 0);
     report("b", 4, 0, 0, 1);
-    run.gather(root);
+    run.collectResults(root);
 
     assertThat(run.tests()).isEqualTo(new TestCounts(7, 0, 0, 1));
     assertThatCode(() -> Conditions.allPassed(run)).doesNotThrowAnyException();
@@ -44,7 +44,7 @@ class ConditionsTest {
   @Test
   void failureOrError_isNotPassed() throws IOException {
     report("a", 3, 0, 1, 0);
-    run.gather(root);
+    run.collectResults(root);
 
     assertThatThrownBy(() -> Conditions.allPassed(run)).hasMessageContaining("not every test");
   }
@@ -53,7 +53,7 @@ class ConditionsTest {
   void externalServer_isNoContainer() throws IOException {
     server("1", "kind=testcontainers");
     server("2", "kind=external");
-    run.gather(root);
+    run.collectResults(root);
 
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", "testcontainers"))
         .hasMessageContaining("external");
@@ -69,7 +69,7 @@ class ConditionsTest {
   void sharedServer_isListedOnce() throws IOException {
     server("1", "kind=external");
     server("2", "kind=external");
-    run.gather(root);
+    run.collectResults(root);
 
     assertThat(run.servers()).hasSize(1);
   }
@@ -91,7 +91,7 @@ class ConditionsTest {
   void dedicatedServer_isListedButNotChecked() throws IOException {
     server("1-1", "kind=testcontainers\nusers=all tests");
     server("1-2", "kind=embedded\nusers=one test");
-    run.gather(root);
+    run.collectResults(root);
 
     assertThat(run.servers()).hasSize(2);
     assertThatCode(() -> Conditions.everySharedServer(run, "kind", "testcontainers"))

@@ -47,14 +47,14 @@ class RepositoryTest {
 
   @Test
   void completePublication_isAccepted() {
-    assertThatCode(repository::requireOnlyWhatIsPublished).doesNotThrowAnyException();
+    assertThatCode(repository::requirePublishedModules).doesNotThrowAnyException();
   }
 
   @Test
   void missingSources_areNamed() throws IOException {
     Files.delete(file("fence-core", "-sources.jar"));
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished)
+    assertThatThrownBy(repository::requirePublishedModules)
         .hasMessageContaining("fence-core-1-sources.jar");
   }
 
@@ -62,7 +62,7 @@ class RepositoryTest {
   void pomWithAParent_isRefused() throws IOException {
     write("fence-core", ".pom", POM.formatted("<parent></parent>"));
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished)
+    assertThatThrownBy(repository::requirePublishedModules)
         .hasMessageContaining("fence-core-1.pom");
   }
 
@@ -70,8 +70,7 @@ class RepositoryTest {
   void pomWithAPropertyOfTheParent_isRefused() throws IOException {
     write(Published.BOM, ".pom", POM.formatted("<version>${revision}</version>"));
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished)
-        .hasMessageContaining("fence-bom-1.pom");
+    assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("fence-bom-1.pom");
   }
 
   @ParameterizedTest
@@ -80,7 +79,7 @@ class RepositoryTest {
     String emptied = needed.replaceFirst("(>|scm:git:)u", "$1").replaceFirst(">a<", "><");
     write("fence-core", ".pom", POM.formatted("").replace(needed, emptied));
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished)
+    assertThatThrownBy(repository::requirePublishedModules)
         .hasMessageContaining("fence-core-1.pom is missing");
   }
 
@@ -88,7 +87,7 @@ class RepositoryTest {
   void moduleThatIsNotPublished_isFound() throws IOException {
     write("test-support", ".pom", "<project/>");
 
-    assertThatThrownBy(repository::requireOnlyWhatIsPublished).hasMessageContaining("test-support");
+    assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("test-support");
   }
 
   private void write(String module, String suffix, String text) throws IOException {

@@ -39,7 +39,7 @@ final class ContainerServer implements Server {
     return new ContainerServer(container, image.asCanonicalNameString(), wasCached);
   }
 
-  /** Whether Docker has the image already, so that nothing will be downloaded. */
+  /** Whether the image is in Docker's local cache. */
   private static boolean isCached(DockerImageName image) {
     try {
       DockerClientFactory.instance().client().inspectImageCmd(image.asCanonicalNameString()).exec();
@@ -50,14 +50,14 @@ final class ContainerServer implements Server {
   }
 
   /** Returns whether Docker is available. Skips the slow probe if Docker is not installed. */
-  static boolean isPossible() {
+  static boolean isDockerAvailable() {
     Path home = Path.of(System.getProperty("user.home", ""));
-    boolean trace =
+    boolean isInstalled =
         System.getenv("DOCKER_HOST") != null
             || Files.exists(Path.of("/var/run/docker.sock"))
             || Files.exists(home.resolve(".docker/run/docker.sock"))
             || Files.exists(home.resolve(".testcontainers.properties"));
-    return trace && DockerClientFactory.instance().isDockerAvailable();
+    return isInstalled && DockerClientFactory.instance().isDockerAvailable();
   }
 
   @Override

@@ -28,8 +28,8 @@ final class DelayedOutput extends OutputStream {
 
   private final OutputStream target;
   private final long delayNanos;
-  private final BlockingQueue<Packet> underWay = new LinkedBlockingQueue<>();
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final BlockingQueue<Packet> inFlight = new LinkedBlockingQueue<>();
+  private final CountDownLatch drained = new CountDownLatch(1);
 
   DelayedOutput(OutputStream target, Duration delay, WireThreads threads) {
     this.target = target;
@@ -48,7 +48,7 @@ final class DelayedOutput extends OutputStream {
   }
 
   private void send(byte @Nullable [] bytes) {
-    underWay.add(new Packet(System.nanoTime() + delayNanos, bytes));
+    inFlight.add(new Packet(System.nanoTime() + delayNanos, bytes));
   }
 
   /** Waits until all pending bytes are delivered. */
@@ -56,27 +56,27 @@ final class DelayedOutput extends OutputStream {
   public void close() throws IOException {
     send(null);
     try {
-      ended.await();
+      drained.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("Interrupted while the line was emptied");
+      throw new InterruptedIOException("Interrupted while delivering pending bytes");
     }
   }
 
   private void deliver() throws InterruptedException {
     try {
-      for (Packet next = arrived(); next.bytes != null; next = arrived()) {
+      for (Packet next = awaitNextPacket(); next.bytes != null; next = awaitNextPacket()) {
         target.write(next.bytes);
       }
     } catch (IOException e) {
       // The receiver disconnected; the sender detects this on its own socket.
     } finally {
-      ended.countDown();
+      drained.countDown();
     }
   }
 
-  private Packet arrived() throws InterruptedException {
-    Packet next = underWay.take();
+  private Packet awaitNextPacket() throws InterruptedException {
+    Packet next = inFlight.take();
     TimeUnit.NANOSECONDS.sleep(next.dueNanos - System.nanoTime());
     return next;
   }

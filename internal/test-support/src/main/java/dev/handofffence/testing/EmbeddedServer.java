@@ -44,7 +44,7 @@ final class EmbeddedServer implements Server {
               .setServerConfig("synchronous_commit", durability)
               .setServerConfig("max_connections", Integer.toString(PostgresServer.MAX_CONNECTIONS))
               .setServerConfig("timezone", PostgresServer.TIME_ZONE)
-              .setRegisterShutdownHook(false) // PostgresServer stops it, after its databases
+              .setRegisterShutdownHook(false) // PostgresServer stops the server
               .setPGStartupWait(TIMEOUT)
               .start();
       return new EmbeddedServer(process, dataDirectory(process));
@@ -53,8 +53,7 @@ final class EmbeddedServer implements Server {
           "Cannot start an embedded PostgreSQL (as root it runs under 'unshare -U', which needs"
               + " user namespaces). Set "
               + ExternalServer.SETTING
-              + " to the URL of a PostgreSQL 16 or newer with the user and password of a superuser"
-              + " to use that one instead.",
+              + " to a JDBC URL with superuser credentials to use an existing server (16 or newer).",
           e);
     }
   }
@@ -77,9 +76,9 @@ final class EmbeddedServer implements Server {
   }
 
   /**
-   * Stops and starts again on the same port, with the same settings.
+   * Restarts the server on the same port, with the same settings.
    *
-   * @param mode of pg_ctl: "immediate" stops without a checkpoint, "fast" with one
+   * @param mode the pg_ctl shutdown mode: "fast" writes a checkpoint, and "immediate" does not
    */
   void restart(String mode) {
     restart(mode, () -> {});

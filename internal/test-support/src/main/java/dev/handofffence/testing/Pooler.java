@@ -15,9 +15,9 @@ import java.util.List;
 import org.postgresql.ds.common.BaseDataSource;
 
 /**
- * PgBouncer in transaction mode between the restricted roles and the server: {@code
- * fence.test.pooler=pgbouncer}. The server must let local users in without a password, as an
- * embedded one does.
+ * Runs PgBouncer in transaction mode between the restricted roles and the server. Enable it with
+ * {@code fence.test.pooler=pgbouncer}. The server must use trust authentication for local
+ * connections, as the embedded server does.
  */
 final class Pooler implements AutoCloseable {
 
@@ -33,13 +33,13 @@ final class Pooler implements AutoCloseable {
     this.port = port;
   }
 
-  static boolean isWanted() {
-    String wanted = System.getProperty(SETTING, "");
-    if (wanted.isEmpty() || wanted.equals("pgbouncer")) {
-      return !wanted.isEmpty();
+  static boolean isEnabled() {
+    String configured = System.getProperty(SETTING, "");
+    if (configured.isEmpty() || configured.equals("pgbouncer")) {
+      return !configured.isEmpty();
     }
     throw new IllegalArgumentException(
-        SETTING + " is '" + wanted + "'; expected pgbouncer or nothing");
+        SETTING + " is '" + configured + "'; expected pgbouncer or nothing");
   }
 
   /**
@@ -109,7 +109,7 @@ final class Pooler implements AutoCloseable {
       if (!process.isAlive() || System.nanoTime() > end) {
         process.destroy();
         throw new IOException(
-            "pgbouncer does not listen: " + Files.readString(folder.resolve("pgbouncer.log")));
+            "pgbouncer is not listening: " + Files.readString(folder.resolve("pgbouncer.log")));
       }
       Thread.onSpinWait();
     }
@@ -133,11 +133,12 @@ final class Pooler implements AutoCloseable {
     source.setPrepareThreshold(0);
   }
 
-  /** Returns its name and version. */
+  /** Returns the pooler's name and version. */
   String version() {
     try {
-      Process asked = new ProcessBuilder("pgbouncer", "--version").start();
-      String text = new String(asked.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      Process versionCommand = new ProcessBuilder("pgbouncer", "--version").start();
+      String text =
+          new String(versionCommand.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       return text.lines().findFirst().orElse("pgbouncer");
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -33,10 +33,10 @@ public final class PostgresServer implements AutoCloseable {
 
   static final int MAX_CONNECTIONS = 300;
 
-  private static final int OLDEST_VERSION = 160000;
+  private static final int MIN_VERSION = 160000;
 
-  private static final String IN_USE = "55006";
-  private static final int TRIES = 60;
+  private static final String OBJECT_IN_USE = "55006";
+  private static final int MAX_ATTEMPTS = 60;
 
   private static @Nullable PostgresServer shared;
 
@@ -55,14 +55,14 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns the server of this JVM, started at the first call. Commits may be lost in a crash of
-   * the machine; see {@link #startDurable()}.
+   * Returns this JVM's shared server, starting it on first use. Its commits may not be durable; see
+   * {@link #startDurable()}.
    *
    * @return the server; it is never closed
    */
   public static synchronized PostgresServer shared() {
     if (shared == null) {
-      shared = checked(choose());
+      shared = validated(choose());
       shared.startPooler();
       shared.recordServer("all tests");
     }
@@ -70,31 +70,31 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Starts an embedded server that keeps what it has committed ({@code fsync} and {@code
-   * synchronous_commit} are on), for tests of crashes and of speed.
+   * Starts an embedded server with durable commits ({@code fsync} and {@code synchronous_commit}
+   * are on), for crash tests and benchmarks.
    *
    * @return the server; the caller closes it
    */
   public static PostgresServer startDurable() {
-    PostgresServer durable = checked(EmbeddedServer.start("on"));
+    PostgresServer durable = validated(EmbeddedServer.start("on"));
     durable.recordServer("one test");
     return durable;
   }
 
   private void startPooler() {
-    if (Pooler.isWanted()) {
+    if (Pooler.isEnabled()) {
       pooler = Pooler.start(source(null));
       facts.record(Map.of("pooler", pooler.version()));
     }
   }
 
-  private void recordServer(String users) {
+  private void recordServer(String usedBy) {
     facts.record(server.facts());
     facts.record(
         Map.of(
-            "users", users,
-            "version", ask("SELECT version()"),
-            "identity", ask("SELECT system_identifier FROM pg_control_system()"),
+            "users", usedBy,
+            "version", queryString("SELECT version()"),
+            "identity", queryString("SELECT system_identifier FROM pg_control_system()"),
             "driver", driverVersion()));
   }
 
@@ -123,7 +123,8 @@ public final class PostgresServer implements AutoCloseable {
     }
     String kind = System.getProperty("fence.test.server", "auto");
     return switch (kind) {
-      case "auto" -> ContainerServer.isPossible() ? container() : EmbeddedServer.start("off");
+      case "auto" ->
+          ContainerServer.isDockerAvailable() ? container() : EmbeddedServer.start("off");
       case "testcontainers" -> container();
       case "embedded" -> EmbeddedServer.start("off");
       default ->
@@ -137,7 +138,7 @@ public final class PostgresServer implements AutoCloseable {
     return ContainerServer.start(System.getProperty("fence.test.image", "postgres:16"));
   }
 
-  private static PostgresServer checked(Server server) {
+  private static PostgresServer validated(Server server) {
     PostgresServer started = new PostgresServer(server);
     try {
       Runtime.getRuntime().addShutdownHook(started.closeAtExit); // throws if the JVM is exiting
@@ -151,12 +152,15 @@ public final class PostgresServer implements AutoCloseable {
 
   private void check() {
     connect();
-    int version = Integer.parseInt(ask("SHOW server_version_num"));
-    if (version < OLDEST_VERSION) {
+    int version = Integer.parseInt(queryString("SHOW server_version_num"));
+    if (version < MIN_VERSION) {
       throw new IllegalStateException(
-          "PostgreSQL 16 or newer is needed, but " + server + " is " + ask("SHOW server_version"));
+          "PostgreSQL 16 or newer is needed, but "
+              + server
+              + " is "
+              + queryString("SHOW server_version"));
     }
-    if (!"on".equals(ask("SHOW is_superuser"))) {
+    if (!"on".equals(queryString("SHOW is_superuser"))) {
       throw new IllegalStateException("The user of " + server + " must be a superuser");
     }
   }
@@ -164,17 +168,17 @@ public final class PostgresServer implements AutoCloseable {
   /**
    * Creates an empty database.
    *
-   * @return its name
+   * @return the name of the database
    */
   public synchronized String createDatabase() {
     return create("template1");
   }
 
   /**
-   * Creates a database as a copy of a template, which is made first if there is none of this name.
+   * Creates a database from a template. The template is created on first use.
    *
-   * @param template names the template within this JVM
-   * @param initializer fills the template; called for the first database only
+   * @param template the template's name, unique within this JVM
+   * @param initializer initializes the template; called only on first use
    * @return the name of the database
    */
   public synchronized String createDatabase(String template, DatabaseInitializer initializer) {
@@ -184,7 +188,7 @@ public final class PostgresServer implements AutoCloseable {
       try {
         initializer.initialize(superuser(source));
       } catch (SQLException e) {
-        throw new IllegalStateException("Cannot fill the template '" + template + "'", e);
+        throw new IllegalStateException("Cannot initialize the template '" + template + "'", e);
       }
       templates.put(template, source);
     }
@@ -213,18 +217,23 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   private void executeWhenUnused(String sql) {
-    for (int tries = 1; !isExecuted(sql, tries == TRIES); tries++) {
-      // The server has waited for the sessions for five seconds.
+    for (int attempt = 1; !tryExecute(sql, attempt == MAX_ATTEMPTS); attempt++) {
+      // No delay is needed: the server waits five seconds for sessions to disconnect.
     }
   }
 
-  /** Returns false when a session is still connected, or fails if this was the last try. */
-  private boolean isExecuted(String sql, boolean isLastTry) {
+  /**
+   * Executes the statement. If a session is still connected, returns false, or throws on the last
+   * attempt.
+   */
+  private boolean tryExecute(String sql, boolean isLastAttempt) {
     try {
       execute(sql);
       return true;
     } catch (IllegalStateException e) {
-      if (!isLastTry && e.getCause() instanceof SQLException s && IN_USE.equals(s.getSQLState())) {
+      if (!isLastAttempt
+          && e.getCause() instanceof SQLException s
+          && OBJECT_IN_USE.equals(s.getSQLState())) {
         return false;
       }
       throw e;
@@ -232,8 +241,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns the URL of a database, without user and password. Connections made with it have the
-   * time zone of the JVM.
+   * Returns the URL of a database, without credentials. Its connections use the JVM's time zone.
    *
    * @param database the name of the database
    * @return the URL
@@ -243,7 +251,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns the setting with which another JVM uses this server too.
+   * Returns a JDBC URL with credentials, so that another JVM can share this server.
    *
    * @return a value for {@code FENCE_TEST_JDBC_URL}
    */
@@ -256,22 +264,22 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns unpooled connections of the superuser, to whom row-level security does not apply.
+   * Returns an unpooled data source for the superuser, which bypasses row-level security.
    *
    * @param database the name of the database
-   * @return the connections
+   * @return the data source
    */
   public DataSource superuser(String database) {
     return source(database);
   }
 
   /**
-   * Returns unpooled connections of a role.
+   * Returns an unpooled data source for a role.
    *
    * @param database the name of the database
-   * @param role the role, which may log in
-   * @param password its password
-   * @return the connections
+   * @param role a role with the LOGIN attribute
+   * @param password the role's password
+   * @return the data source
    */
   public DataSource dataSource(String database, String role, String password) {
     ZonedDataSource source = source(database);
@@ -304,13 +312,13 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns unpooled connections of a role through a proxy.
+   * Returns an unpooled data source for a role through a proxy.
    *
    * @param database the name of the database
-   * @param role the role, which may log in
-   * @param password its password
+   * @param role a role with the LOGIN attribute
+   * @param password the role's password
    * @param proxy a proxy of this server
-   * @return the connections; each sends one statement when it is opened
+   * @return the data source; each connection sends one statement when it is opened
    */
   public DataSource dataSource(String database, String role, String password, WireProxy proxy) {
     ZonedDataSource source = source(database, proxy);
@@ -320,11 +328,11 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Returns unpooled connections of the superuser through a proxy.
+   * Returns an unpooled data source for the superuser through a proxy.
    *
    * @param database the name of the database
    * @param proxy a proxy of this server
-   * @return the connections; each sends one statement when it is opened
+   * @return the data source; each connection sends one statement when it is opened
    */
   public DataSource superuser(String database, WireProxy proxy) {
     return source(database, proxy);
@@ -341,12 +349,13 @@ public final class PostgresServer implements AutoCloseable {
    * Returns a data source whose sessions assume a role, which then owns the objects they create.
    *
    * @param role the role; it does not need LOGIN
-   * @param login a data source from this class, for a superuser or a member of the role
+   * @param dataSource a data source from this class, for a superuser or a member of the role
    * @return the data source
    */
-  public static DataSource actingAs(String role, DataSource login) {
-    if (!(login instanceof ZonedDataSource from)) {
-      throw new IllegalArgumentException("Not a data source of PostgresServer: " + login);
+  public static DataSource actingAs(String role, DataSource dataSource) {
+    if (!(dataSource instanceof ZonedDataSource from)) {
+      throw new IllegalArgumentException(
+          "The data source was not created by PostgresServer: " + dataSource);
     }
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl(from.getUrl());
@@ -377,8 +386,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Crashes the server and starts it again: no checkpoint, every connection is lost, the same port
-   * and settings, recovered from the log on return.
+   * Crashes the server without a checkpoint, which drops all connections, and restarts it with the
+   * same port and settings. Returns after crash recovery has completed.
    *
    * @throws UnsupportedOperationException unless the server is embedded
    */
@@ -391,13 +400,12 @@ public final class PostgresServer implements AutoCloseable {
    *
    * @throws UnsupportedOperationException unless the server is embedded
    */
-  public void restartInOrder() {
+  public void restartGracefully() {
     embedded().restart("fast");
   }
 
   /**
-   * Crashes the server as {@link #restart()} does, and keeps its state of this moment for {@link
-   * #restore()}.
+   * Crashes the server as {@link #restart()} does, and saves a backup for {@link #restore()}.
    *
    * @throws UnsupportedOperationException unless the server is embedded
    */
@@ -423,7 +431,8 @@ public final class PostgresServer implements AutoCloseable {
     if (server instanceof EmbeddedServer embedded) {
       return embedded;
     }
-    throw new UnsupportedOperationException("Only for an embedded server, not for " + server);
+    throw new UnsupportedOperationException(
+        "This operation requires an embedded server, but found " + server);
   }
 
   /** Stops the server or, if it is external, drops the databases created here. Idempotent. */
@@ -466,7 +475,7 @@ public final class PostgresServer implements AutoCloseable {
     }
   }
 
-  private String ask(String sql) {
+  private String queryString(String sql) {
     try (var connection = source(null).getConnection();
         var statement = connection.createStatement();
         var row = statement.executeQuery(sql)) {

@@ -36,9 +36,9 @@ final class ServerFacts {
     write();
   }
 
-  /** Records the timeouts of a role's sessions, with the source that PostgreSQL names. */
+  /** Records the timeouts of a role's sessions, with their sources from {@code pg_settings}. */
   void recordTimeouts(DataSource role) {
-    if (!isWanted() || facts.containsKey(TIMEOUTS.get(0))) {
+    if (!isEnabled() || facts.containsKey(TIMEOUTS.get(0))) {
       return;
     }
     Map<String, String> timeouts = new HashMap<>();
@@ -61,7 +61,7 @@ final class ServerFacts {
   }
 
   private void write() {
-    if (!isWanted()) {
+    if (!isEnabled()) {
       return;
     }
     Path file = Path.of(System.getProperty(FOLDER), name);
@@ -75,7 +75,7 @@ final class ServerFacts {
     }
   }
 
-  private static boolean isWanted() {
+  private static boolean isEnabled() {
     return !System.getProperty(FOLDER, "").isEmpty();
   }
 }

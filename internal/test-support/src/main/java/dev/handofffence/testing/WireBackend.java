@@ -9,24 +9,24 @@ import java.util.Optional;
 final class WireBackend {
 
   private final WireConnection connection;
-  private final WireRoundTrips trips;
+  private final WireRoundTrips roundTrips;
   private final ByteArrayOutputStream withheld = new ByteArrayOutputStream();
 
-  WireBackend(WireConnection connection, WireRoundTrips trips) {
+  WireBackend(WireConnection connection, WireRoundTrips roundTrips) {
     this.connection = connection;
-    this.trips = trips;
+    this.roundTrips = roundTrips;
   }
 
   void relay(WireReader server, OutputStream client) throws IOException {
     for (WireMessage message = server.next(); message != null; message = server.next()) {
-      message.writeTo(trips.isResponseWithheld() ? withheld : client);
+      message.writeTo(roundTrips.isResponseWithheld() ? withheld : client);
       if (message.type() == WireMessage.BACKEND_KEY_DATA) {
         connection.startedBackend(message.number());
       }
       if (message.type() == WireMessage.READY_FOR_QUERY) {
-        meetFaults();
+        triggerFaults();
         deliver(client);
-        trips.responseEnded();
+        roundTrips.responseEnded();
       }
       if (server.isIdle()) {
         client.flush();
@@ -35,11 +35,11 @@ final class WireBackend {
     deliver(client); // deliver the server's final error
   }
 
-  private void meetFaults() throws IOException {
-    Optional<WireFault> fault = trips.takeFault();
+  private void triggerFaults() throws IOException {
+    Optional<WireFault> fault = roundTrips.takeFault();
     while (fault.isPresent()) {
-      connection.meet(fault.get());
-      fault = trips.takeFault();
+      connection.trigger(fault.get());
+      fault = roundTrips.takeFault();
     }
   }
 

@@ -28,7 +28,7 @@ final class WireConnection implements Closeable {
   private final WireThreads threads;
   private final WireFaults faults;
   private final WireCounters counters;
-  private final WireRoundTrips trips = new WireRoundTrips();
+  private final WireRoundTrips roundTrips = new WireRoundTrips();
   private volatile int backendPid;
 
   WireConnection(Socket client, WireThreads threads, WireFaults faults, WireCounters counters) {
@@ -50,7 +50,7 @@ final class WireConnection implements Closeable {
     backendPid = pid;
   }
 
-  /** Relays until one side ends or the connection is cut. */
+  /** Relays messages until one side disconnects or the connection is reset. */
   void relay(InetSocketAddress address, Duration delay) throws ProtocolException {
     untilClosed(() -> serve(address, delay));
   }
@@ -61,45 +61,45 @@ final class WireConnection implements Closeable {
     WireStartup startup = plainStartup(requests);
     server.setTcpNoDelay(true);
     server.connect(address, CONNECT_MILLIS);
-    try (OutputStream toServer = line(server, delay)) {
+    try (OutputStream toServer = output(server, delay)) {
       startup.writeTo(toServer);
       toServer.flush();
-      if (startup.asksForCancellation()) {
-        server.getInputStream().transferTo(client.getOutputStream()); // the server just closes
+      if (startup.isCancelRequest()) {
+        server.getInputStream().transferTo(client.getOutputStream()); // no response expected
         return;
       }
       threads.start("wire-backend", () -> untilClosed(() -> relayResponses(delay)));
-      new WireFrontend(this, faults, counters, trips).relay(requests, toServer);
+      new WireFrontend(this, faults, counters, roundTrips).relay(requests, toServer);
     }
   }
 
   /** Declines encryption so that the proxy can parse the messages. */
   private WireStartup plainStartup(WireReader requests) throws IOException {
     WireStartup startup = requests.nextStartup();
-    while (startup.asksForEncryption()) {
+    while (startup.isEncryptionRequest()) {
       client.getOutputStream().write(ENCRYPTION_DECLINED);
       startup = requests.nextStartup();
     }
-    if (!startup.asksForSession() && !startup.asksForCancellation()) {
-      throw new ProtocolException("Expected a start of the PostgreSQL protocol 3, not " + startup);
+    if (!startup.isStartupMessage() && !startup.isCancelRequest()) {
+      throw new ProtocolException("Expected a protocol 3 startup message, but received " + startup);
     }
     return startup;
   }
 
   private void relayResponses(Duration delay) throws IOException {
-    try (OutputStream toClient = line(client, delay)) {
-      new WireBackend(this, trips).relay(new WireReader(server.getInputStream()), toClient);
+    try (OutputStream toClient = output(client, delay)) {
+      new WireBackend(this, roundTrips).relay(new WireReader(server.getInputStream()), toClient);
     }
   }
 
-  private OutputStream line(Socket socket, Duration delay) throws IOException {
+  private OutputStream output(Socket socket, Duration delay) throws IOException {
     OutputStream out = socket.getOutputStream();
     return new BufferedOutputStream(delay.isZero() ? out : new DelayedOutput(out, delay, threads));
   }
 
   /** Blocks at the fault and throws if it resets the connection. */
-  void meet(WireFault fault) throws SocketException {
-    if (!fault.decide()) {
+  void trigger(WireFault fault) throws SocketException {
+    if (!fault.awaitDecision()) {
       reset();
       throw new SocketException("Cut " + fault.point());
     }
@@ -123,7 +123,7 @@ final class WireConnection implements Closeable {
       try {
         socket.setSoLinger(true, 0);
       } catch (SocketException e) {
-        // Closed already.
+        // Already closed.
       }
     }
     close();

@@ -22,13 +22,13 @@ public record WireCount(long roundTrips, long parses, long executes) {
       case WireMessage.PARSE -> PARSE;
       case WireMessage.EXECUTE -> EXECUTE;
       case WireMessage.SYNC, WireMessage.FUNCTION_CALL -> ROUND_TRIP;
-      case WireMessage.QUERY -> isSentAhead(request.text(0)) ? EXECUTE : QUERY;
+      case WireMessage.QUERY -> isPipelined(request.text(0)) ? EXECUTE : QUERY;
       default -> NONE;
     };
   }
 
   /** Returns whether the driver pipelines this statement without waiting for a response. */
-  private static boolean isSentAhead(String sql) {
+  private static boolean isPipelined(String sql) {
     return sql.startsWith("BEGIN") || sql.startsWith("SAVEPOINT PGJDBC_AUTOSAVE");
   }
 
@@ -44,7 +44,7 @@ public record WireCount(long roundTrips, long parses, long executes) {
   }
 
   /**
-   * Returns what has been sent since an earlier count.
+   * Subtracts an earlier count.
    *
    * @param earlier the count to subtract
    * @return the difference

@@ -5,17 +5,17 @@ import org.jspecify.annotations.Nullable;
 /** Message counters that also increment their parent. */
 final class WireCounters {
 
-  private final @Nullable WireCounters whole;
+  private final @Nullable WireCounters parent;
   private WireCount count = WireCount.NONE;
 
-  WireCounters(@Nullable WireCounters whole) {
-    this.whole = whole;
+  WireCounters(@Nullable WireCounters parent) {
+    this.parent = parent;
   }
 
-  synchronized void add(WireCount more) {
-    count = count.plus(more);
-    if (whole != null) {
-      whole.add(more);
+  synchronized void add(WireCount increment) {
+    count = count.plus(increment);
+    if (parent != null) {
+      parent.add(increment);
     }
   }
 

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A one-time fault. It blocks the first connection that reaches a {@link WirePoint} until it is
- * released or cut. Thread-safe.
+ * released or reset. Thread-safe.
  */
 public final class WireFault implements AutoCloseable {
 
@@ -26,7 +26,7 @@ public final class WireFault implements AutoCloseable {
   }
 
   /** Blocks the connection and returns whether it may continue. */
-  boolean decide() {
+  boolean awaitDecision() {
     reached.countDown();
     return continues.join();
   }
@@ -44,7 +44,7 @@ public final class WireFault implements AutoCloseable {
   public void awaitReached() {
     try {
       if (!reached.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-        throw new IllegalStateException("No connection came to the point " + point);
+        throw new IllegalStateException("No connection reached the point " + point);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -25,7 +25,7 @@ final class WireFaults implements AutoCloseable {
     return first;
   }
 
-  /** Cuts every connection that is or will be blocked at a fault. */
+  /** Resets every connection that is or will be blocked at a fault. */
   @Override
   public synchronized void close() {
     all.forEach(WireFault::cut);

@@ -10,15 +10,18 @@ final class WireFrontend {
   private final WireConnection connection;
   private final WireFaults faults;
   private final WireCounters counters;
-  private final WireRoundTrips trips;
+  private final WireRoundTrips roundTrips;
   private final WireStatements statements = new WireStatements();
 
   WireFrontend(
-      WireConnection connection, WireFaults faults, WireCounters counters, WireRoundTrips trips) {
+      WireConnection connection,
+      WireFaults faults,
+      WireCounters counters,
+      WireRoundTrips roundTrips) {
     this.connection = connection;
     this.faults = faults;
     this.counters = counters;
-    this.trips = trips;
+    this.roundTrips = roundTrips;
   }
 
   void relay(WireReader client, OutputStream server) throws IOException {
@@ -26,11 +29,11 @@ final class WireFrontend {
       counters.add(WireCount.of(message));
       String statement = statements.executedBy(message);
       if (statement != null) {
-        meetFaults(statement, server);
+        triggerFaults(statement, server);
       }
       message.writeTo(server);
       if (message.endsRequest()) {
-        trips.requestEnded();
+        roundTrips.requestEnded();
       }
       if (client.isIdle()) {
         server.flush();
@@ -38,12 +41,12 @@ final class WireFrontend {
     }
   }
 
-  private void meetFaults(String statement, OutputStream server) throws IOException {
+  private void triggerFaults(String statement, OutputStream server) throws IOException {
     Optional<WireFault> before = faults.take(WirePoint.Side.BEFORE, statement);
     if (before.isPresent()) {
       server.flush(); // let the server execute the earlier statements
-      connection.meet(before.get());
+      connection.trigger(before.get());
     }
-    faults.take(WirePoint.Side.AFTER, statement).ifPresent(trips::withholdResponse);
+    faults.take(WirePoint.Side.AFTER, statement).ifPresent(roundTrips::withholdResponse);
   }
 }

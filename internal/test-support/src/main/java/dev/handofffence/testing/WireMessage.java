@@ -5,7 +5,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** A message of the frontend/backend protocol, version 3: one byte of type, the length, a body. */
+/** A message of the frontend/backend protocol, version 3: a type byte, a length and a body. */
 final class WireMessage {
 
   static final char QUERY = 'Q';
@@ -34,12 +34,12 @@ final class WireMessage {
     return type;
   }
 
-  /** Whether the server answers this request with one ReadyForQuery, after an error as well. */
+  /** Whether the server responds to this message with ReadyForQuery, even after an error. */
   boolean endsRequest() {
     return type == SYNC || type == QUERY || type == FUNCTION_CALL;
   }
 
-  /** Returns one of the zero-terminated strings that the body begins with, the first being 0. */
+  /** Returns a null-terminated string from the start of the body, by zero-based index. */
   String text(int index) {
     int start = 0;
     for (int i = 0; i < index; i++) {
@@ -56,7 +56,7 @@ final class WireMessage {
     return end;
   }
 
-  /** Returns the 32-bit number that the body begins with. */
+  /** Returns the 32-bit integer at the start of the body. */
   int number() {
     return ByteBuffer.wrap(body).getInt();
   }

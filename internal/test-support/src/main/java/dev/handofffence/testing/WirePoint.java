@@ -10,7 +10,7 @@ public final class WirePoint {
 
   /** Whether the point is before or after execution. */
   enum Side {
-    /** The server has not received the Execute of the statement. */
+    /** The server has not received the statement's Execute message. */
     BEFORE,
     /** The server has executed the whole request, but the client has received no response. */
     AFTER
@@ -27,11 +27,10 @@ public final class WirePoint {
   }
 
   /**
-   * The point where the client has sent a statement and the server has not received it. Earlier
-   * statements of the same request are at the server, which executes them without waiting for the
-   * rest.
+   * Returns the point after the client sends a statement and before the server receives it. The
+   * server still executes the earlier statements of the same request.
    *
-   * @param statement the whole text, without regard to case and surrounding white space
+   * @param statement the full SQL text, ignoring case and surrounding whitespace
    * @return the point
    */
   public static WirePoint before(String statement) {

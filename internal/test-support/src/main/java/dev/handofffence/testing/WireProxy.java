@@ -28,8 +28,8 @@ import org.postgresql.PGConnection;
  * }
  * }</pre>
  *
- * <p>It parses unencrypted protocol 3 messages; requests for encryption are declined.
- * CancelRequests pass and are not counted. Thread-safe.
+ * <p>It parses unencrypted protocol 3 messages; requests for encryption are declined. Cancel
+ * requests are forwarded but not counted. Thread-safe.
  */
 public final class WireProxy implements AutoCloseable {
 
@@ -72,7 +72,7 @@ public final class WireProxy implements AutoCloseable {
   /**
    * Starts a proxy on a free port of 127.0.0.1.
    *
-   * @param host the host of the server, which need not run yet
+   * @param host the server's host; the server can be started later
    * @param port the port of the server
    * @return the proxy; the caller closes it
    */
@@ -153,20 +153,20 @@ public final class WireProxy implements AutoCloseable {
   }
 
   /**
-   * Returns what all clients have sent until now.
+   * Returns the cumulative message counts of all clients.
    *
-   * @return the count, to be compared with a later one
+   * @return the current counts
    */
   public WireCount counts() {
     return counters.get();
   }
 
   /**
-   * Returns what one client has sent until now.
+   * Returns the cumulative message counts of one client.
    *
-   * @param connection an open connection through this proxy, or the handle of a pool for one
-   * @return the count, to be compared with a later one
-   * @throws SQLException if it is not a connection of pgjdbc
+   * @param connection an open connection through this proxy, optionally wrapped by a pool
+   * @return the current counts
+   * @throws SQLException if it is not a pgjdbc connection
    * @throws IllegalArgumentException if it is not an open connection through this proxy
    */
   public WireCount counts(Connection connection) throws SQLException {
@@ -175,7 +175,9 @@ public final class WireProxy implements AutoCloseable {
         .filter(relayed -> relayed.isBackend(pid))
         .findFirst()
         .orElseThrow(
-            () -> new IllegalArgumentException("No open connection of this proxy: " + connection))
+            () ->
+                new IllegalArgumentException(
+                    "Not an open connection through this proxy: " + connection))
         .counts();
   }
 

@@ -27,7 +27,7 @@ final class WireReader {
     return new WireStartup(in.readInt(), bytes(length - 2 * Integer.BYTES));
   }
 
-  /** Returns the next message, or null if the sender has closed after the last one. */
+  /** Returns the next message, or null at the end of the stream. */
   @Nullable WireMessage next() throws IOException {
     int type = in.read();
     if (type < 0) {
@@ -42,11 +42,11 @@ final class WireReader {
     return in.available() == 0;
   }
 
-  private int length(int shortest, int longest) throws IOException {
+  private int length(int min, int max) throws IOException {
     int length = in.readInt();
-    if (length < shortest || length > longest) {
+    if (length < min || length > max) {
       throw new ProtocolException(
-          "Expected a message of the PostgreSQL protocol 3, but its length is " + length);
+          "Expected a PostgreSQL protocol 3 message, but its length is " + length);
     }
     return length;
   }
@@ -54,7 +54,7 @@ final class WireReader {
   private byte[] bytes(int count) throws IOException {
     byte[] bytes = in.readNBytes(count); // does not preallocate the declared length
     if (bytes.length < count) {
-      throw new EOFException("The connection ended within a message");
+      throw new EOFException("The connection closed in the middle of a message");
     }
     return bytes;
   }

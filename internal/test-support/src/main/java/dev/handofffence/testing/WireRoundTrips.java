@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WireRoundTrips {
 
-  private record Withheld(long trip, WireFault fault) {}
+  private record Withheld(long roundTrip, WireFault fault) {}
 
   private final Queue<Withheld> withheld = new ConcurrentLinkedQueue<>();
   private long request = 1; // frontend thread only
@@ -45,6 +45,6 @@ final class WireRoundTrips {
 
   private @Nullable Withheld current() {
     Withheld next = withheld.peek();
-    return next != null && next.trip == response ? next : null;
+    return next != null && next.roundTrip == response ? next : null;
   }
 }

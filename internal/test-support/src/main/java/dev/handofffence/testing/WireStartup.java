@@ -20,15 +20,15 @@ final class WireStartup {
     this.rest = rest;
   }
 
-  boolean asksForEncryption() {
+  boolean isEncryptionRequest() {
     return code == SSL_REQUEST || code == GSS_ENCRYPTION_REQUEST;
   }
 
-  boolean asksForCancellation() {
+  boolean isCancelRequest() {
     return code == CANCEL_REQUEST;
   }
 
-  boolean asksForSession() {
+  boolean isStartupMessage() {
     return code >>> Short.SIZE == PROTOCOL;
   }
 
@@ -39,6 +39,6 @@ final class WireStartup {
 
   @Override
   public String toString() {
-    return "a start packet of code " + code;
+    return "a startup packet with code " + code;
   }
 }

@@ -32,13 +32,13 @@ final class WireStatements {
   private void bind(String portal, String statement) {
     String text = statements.get(statement);
     if (text == null) {
-      portals.remove(portal); // the server refuses it, or it was prepared by SQL
+      portals.remove(portal); // unknown to the server, or created with PREPARE
     } else {
       portals.put(portal, text);
     }
   }
 
-  /** The name comes after one letter, S for a statement and P for a portal. */
+  /** Handles a Close message, whose body is S (statement) or P (portal) followed by the name. */
   private void close(String target) {
     Map<String, String> texts = target.startsWith("S") ? statements : portals;
     texts.remove(target.substring(1));

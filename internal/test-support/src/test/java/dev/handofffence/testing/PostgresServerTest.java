@@ -65,7 +65,7 @@ class PostgresServerTest {
       assertThat(ask(superuser, "SELECT n FROM kept")).isEqualTo("7");
       assertThat(ask(superuser, "SHOW fsync")).isEqualTo("on");
 
-      durable.restartInOrder();
+      durable.restartGracefully();
 
       assertThat(ask(superuser, "SELECT n FROM kept")).isEqualTo("7");
     }

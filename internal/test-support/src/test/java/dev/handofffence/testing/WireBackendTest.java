@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class WireBackendTest {
 
-  private final WireRoundTrips trips = new WireRoundTrips();
+  private final WireRoundTrips roundTrips = new WireRoundTrips();
   private final WireConnection connection =
       new WireConnection(new Socket(), new WireThreads(), new WireFaults(), new WireCounters(null));
   private final ByteArrayOutputStream client = new ByteArrayOutputStream();
@@ -32,9 +32,9 @@ class WireBackendTest {
     byte[] login = response("user");
     byte[] first = response("first");
     byte[] second = response("second");
-    trips.requestEnded();
+    roundTrips.requestEnded();
     try (WireFault held = new WireFault(WirePoint.after("COMMIT"))) {
-      trips.withholdResponse(held);
+      roundTrips.withholdResponse(held);
 
       Future<?> relay = thread.submit(() -> relay(concat(login, first, second)));
       held.awaitReached();
@@ -48,7 +48,7 @@ class WireBackendTest {
 
   private Void relay(byte[] fromServer) throws IOException {
     WireReader server = new WireReader(new ByteArrayInputStream(fromServer));
-    new WireBackend(connection, trips).relay(server, client);
+    new WireBackend(connection, roundTrips).relay(server, client);
     return null;
   }
 

@@ -12,12 +12,12 @@ final class Confirmation {
   @Option(
       names = {"-y", "--yes"},
       description = "Skips the confirmation prompt. Required without a terminal.")
-  boolean isAssumed;
+  boolean skipsPrompt;
 
   /** Prompts on the terminal. Without one, the answer is no. */
   @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
-  boolean ask(StoreCommand command, String question) {
-    if (isAssumed) {
+  boolean confirm(StoreCommand command, String question) {
+    if (skipsPrompt) {
       return true;
     }
     Console terminal = System.console();

@@ -66,7 +66,9 @@ final class ConnectionOptions {
     return source(Optional.empty());
   }
 
-  /** Returns connections that switch to {@code role}. The user must be a member of it. */
+  /**
+   * Returns a data source whose sessions switch to {@code role}. The user must be a member of it.
+   */
   DataSource actingAs(String role) {
     return source(Optional.of(role));
   }
@@ -116,8 +118,10 @@ final class ConnectionOptions {
   }
 
   private String host() {
-    String wanted = or(host, "PGHOST", "localhost");
-    return wanted.startsWith("/") ? "localhost" : wanted; // no Unix socket support in pgJDBC
+    String configured = or(host, "PGHOST", "localhost");
+    return configured.startsWith("/")
+        ? "localhost"
+        : configured; // no Unix socket support in pgJDBC
   }
 
   private int port() {

@@ -73,7 +73,7 @@ final class EpochCommands {
           names = "--restored",
           description = {
             "The database was restored from a backup or may have lost commits.",
-            "Only jobs that are safe to repeat run. The others must be resolved."
+            "Jobs run only if they are safe to repeat. The others must be resolved."
           })
       private boolean isRestored;
 

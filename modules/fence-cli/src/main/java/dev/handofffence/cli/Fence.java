@@ -75,11 +75,11 @@ public final class Fence {
       scope = ScopeType.INHERIT,
       description = "Shows help for a command.")
   @SuppressWarnings("UnusedVariable") // picocli reads it
-  private boolean isHelpWanted;
+  private boolean helpRequested;
 
   @Option(names = "--version", versionHelp = true, description = "Shows the version.")
   @SuppressWarnings("UnusedVariable") // picocli reads it
-  private boolean isVersionWanted;
+  private boolean versionRequested;
 
   private Fence() {}
 

@@ -51,23 +51,23 @@ abstract class FilteredCommand extends StoreCommand {
   private int confirmAndExecute(WorkOperator operator, WorkFilter filter, AuditInfo info) {
     if (confirmation.isDryRun) {
       return Output.printResult(this, execute(operator.dryRun(), filter, info), true);
-    } else if (confirmation.isAssumed || filter.namesJobs()) {
+    } else if (confirmation.skipsPrompt || filter.namesJobs()) {
       return Output.printResult(this, execute(operator, filter, info), false);
     }
     CommandResult dryRun = execute(operator.dryRun(), filter, info);
     Output.printCounts(err(), dryRun);
     if (dryRun.changed() > 0
-        && !confirmation.ask(this, "Change these %,d jobs?".formatted(dryRun.changed()))) {
+        && !confirmation.confirm(this, "Change these %,d jobs?".formatted(dryRun.changed()))) {
       return Exit.USAGE;
     }
     CommandResult result = execute(operator, WorkFilter.exactly(dryRun.preview().jobs()), info);
     return Output.printResult(this, result.plus(CommandResult.of(0, dryRun.refused())), false);
   }
 
-  private void report(CommandResult soFar) {
+  private void report(CommandResult progress) {
     if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {
       reportedAt = System.nanoTime();
-      err().printf("%,d jobs processed%n", soFar.changed());
+      err().printf("%,d jobs processed%n", progress.changed());
     }
   }
 }

@@ -150,10 +150,16 @@ final class FlowCommands {
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class SetLimit extends Change {
 
-    @Option(names = "--concurrency", paramLabel = "N", description = "The maximum running jobs.")
+    @Option(
+        names = "--concurrency",
+        paramLabel = "N",
+        description = "The maximum number of running jobs.")
     private @Nullable Integer concurrency;
 
-    @Option(names = "--rate", paramLabel = "N", description = "The maximum attempts per period.")
+    @Option(
+        names = "--rate",
+        paramLabel = "N",
+        description = "The maximum number of attempts per period.")
     private @Nullable Integer rate;
 
     @Option(

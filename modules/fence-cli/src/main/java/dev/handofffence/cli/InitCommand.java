@@ -96,7 +96,10 @@ final class InitCommand extends StoreCommand {
     WorkStore.of(database.actingAs(owner)).roles(databaseRoles).deploy();
   }
 
-  /** Their passwords were never printed, and a second run would keep them. */
+  /**
+   * Drops the roles of a failed run. Their passwords were never printed, and a second run would not
+   * reset them.
+   */
   private void dropNewRoles(RolesSql roles) {
     for (String role : newRoles) {
       try {

@@ -25,7 +25,7 @@ final class RetentionCommand extends StoreCommand {
       converter = Times.DurationConverter.class,
       description =
           "How long to keep the payload, result and history of finished jobs, such as 30d.")
-  private Duration work;
+  private Duration workTtl;
 
   @Option(
       names = "--key-ttl",
@@ -36,25 +36,25 @@ final class RetentionCommand extends StoreCommand {
         "How long to keep job keys (default: ${DEFAULT-VALUE}).",
         "Enqueueing an expired key creates a new job and repeats the effect."
       })
-  private Duration keys;
+  private Duration keyTtl;
 
   @Override
   public Integer call() {
     WorkStore retention = WorkStore.of(database.dataSource());
-    RetentionPolicy policy = RetentionPolicy.of(work, keys);
-    long jobs = 0;
-    long identities = 0;
+    RetentionPolicy policy = RetentionPolicy.of(workTtl, keyTtl);
+    long removedJobs = 0;
+    long removedKeys = 0;
     boolean complete = false;
     while (!complete) {
-      RetentionResult pass = retention.purge(policy, PROGRESS_INTERVAL);
-      jobs += pass.removedWork();
-      identities += pass.removedKeys();
-      complete = pass.complete();
+      RetentionResult result = retention.purge(policy, PROGRESS_INTERVAL);
+      removedJobs += result.removedWork();
+      removedKeys += result.removedKeys();
+      complete = result.complete();
       if (!complete) {
-        err().printf("%,d removed so far%n", jobs);
+        err().printf("%,d removed so far%n", removedJobs);
       }
     }
-    Rows.of("removedWork", "removedKeys").add(jobs, identities).printOne(out(), asJson);
+    Rows.of("removedWork", "removedKeys").add(removedJobs, removedKeys).printOne(out(), asJson);
     return Exit.OK;
   }
 }

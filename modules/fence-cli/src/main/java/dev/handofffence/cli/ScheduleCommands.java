@@ -30,7 +30,10 @@ final class ScheduleCommands {
         description = "A scope, a contract or a name prefix.")
     private String search = "";
 
-    @Option(names = "--limit", paramLabel = "N", description = "The maximum rows (default: 100).")
+    @Option(
+        names = "--limit",
+        paramLabel = "N",
+        description = "The maximum number of rows (default: 100).")
     private int limit = 100;
 
     @Override
@@ -70,7 +73,10 @@ final class ScheduleCommands {
     @Parameters(paramLabel = "NAME", description = "The schedule's name.")
     String name;
 
-    @Option(names = "--scope", paramLabel = "NAME", description = "Its scope (default: default).")
+    @Option(
+        names = "--scope",
+        paramLabel = "NAME",
+        description = "The schedule's scope (default: default).")
     String scope = "default";
 
     @Mixin private AuditOptions audit;
@@ -92,7 +98,7 @@ final class ScheduleCommands {
     }
   }
 
-  @Command(name = "resume", description = "Continues with the next run.")
+  @Command(name = "resume", description = "Resumes a schedule, starting with its next run.")
   static final class Resume extends Change {
     @Override
     boolean apply(AuditInfo info) {

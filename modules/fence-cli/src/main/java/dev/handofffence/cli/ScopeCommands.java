@@ -52,7 +52,7 @@ final class ScopeCommands {
       if (confirmation.isDryRun) {
         Rows.of("suspended", "dryRun").add(affected, true).printOne(out(), asJson);
         return Exit.OK;
-      } else if (!confirmation.ask(
+      } else if (!confirmation.confirm(
           this, "Permanently disable %s and suspend %,d jobs?".formatted(scope, affected))) {
         return Exit.USAGE;
       }

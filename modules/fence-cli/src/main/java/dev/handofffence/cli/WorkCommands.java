@@ -65,7 +65,7 @@ final class WorkCommands {
   @Command(
       name = "show",
       description =
-          "Shows whether a job's effect happened, its state, history and suggested next command.")
+          "Shows a job's state and history, whether its effect happened, and what to do next.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Show extends StoreCommand {
 
@@ -98,7 +98,7 @@ final class WorkCommands {
     private void show(WorkDetails details) {
       WorkView work = details.work();
       Optional<FlowWait> waiting = operator().waiting(work);
-      Explanation why = Explanation.of(work, waiting);
+      Explanation explanation = Explanation.of(work, waiting);
       Optional<PermitView> running = details.runningAttempt();
       Rows fields =
           Rows.of(
@@ -132,8 +132,8 @@ final class WorkCommands {
           work.key(),
           details.effect(),
           work.status(),
-          why.text(),
-          why.until(),
+          explanation.text(),
+          explanation.until(),
           running.flatMap(PermitView::worker),
           running.map(PermitView::grantedAt),
           work.providerKey(),
@@ -291,7 +291,8 @@ final class WorkCommands {
       @Option(
           names = "--rejected",
           paramLabel = "CODE",
-          description = "The provider finally rejected the request. The job fails with this code.")
+          description =
+              "The provider definitively rejected the request. The job fails with this code.")
       private @Nullable String rejection;
     }
 

@@ -62,19 +62,19 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
                     .getProperties()
                     .getProperty("migrations", "src/main/resources/db/migration"))
             .normalize();
-    Path record =
+    Path inputsFile =
         Path.of(getTargetDirectory(), getTargetPackage().split("\\.")).resolve(".generated-from");
     try {
       String inputs = inputs(base, migrations);
-      if (Files.exists(record) && Files.readString(record).equals(inputs)) {
+      if (Files.exists(inputsFile) && Files.readString(inputsFile).equals(inputs)) {
         // Without a connection, onUnused would report every forced type as unused.
         database.getConfiguredForcedTypes().forEach(database::markUsed);
         return;
       }
-      Files.deleteIfExists(record);
+      Files.deleteIfExists(inputsFile);
       database.addFilter(definition -> definition.getName().equals(HISTORY));
       generateOnServer(database, migrations);
-      Files.writeString(record, inputs);
+      Files.writeString(inputsFile, inputs);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (SQLException e) {
@@ -119,7 +119,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     String name = "codegen_" + UUID.randomUUID().toString().replace("-", "");
     execute(server, "CREATE DATABASE " + name);
     try {
-      PGSimpleDataSource source = at(server);
+      PGSimpleDataSource source = dataSource(server);
       source.setDatabaseName(name);
       generateFrom(source, database, migrations);
     } finally {
@@ -140,14 +140,14 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     }
   }
 
-  private static PGSimpleDataSource at(String server) {
+  private static PGSimpleDataSource dataSource(String server) {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl(server);
     return source;
   }
 
   private static void execute(String server, String sql) throws SQLException {
-    try (Connection connection = at(server).getConnection();
+    try (Connection connection = dataSource(server).getConnection();
         var statement = connection.createStatement()) {
       statement.execute(sql);
     }

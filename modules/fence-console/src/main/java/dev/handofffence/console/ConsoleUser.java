@@ -32,7 +32,7 @@ public record ConsoleUser(String name, Set<Permission> permissions) {
 
   /** A permission in addition to viewing pages. */
   public enum Permission {
-    /** Change jobs, pauses, limits and workers; acknowledge conflicts and failovers. */
+    /** Change jobs, schedules, pauses, limits and workers; acknowledge conflicts and failovers. */
     OPERATE,
     /** Read payloads, results, headers, exception messages and stack traces. */
     READ_PAYLOADS

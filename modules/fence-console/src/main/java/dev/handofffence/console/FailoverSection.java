@@ -53,7 +53,7 @@ final class FailoverSection {
         Html.of(
             """
     <input type="hidden" name="failover" value="{}">
-    <fieldset><legend>Can the database have lost commits?</legend>
+    <fieldset><legend>Could the database have lost commits?</legend>
     <label class="choice"><input type="radio" name="loss" value="possible" required>
     <strong>Possibly</strong><span>The outcomes of the affected jobs stay unknown.</span></label>
     <label class="choice"><input type="radio" name="loss" value="none" required>

@@ -48,7 +48,8 @@ public final class FenceConsole {
   /**
    * Creates a console without connecting to the database.
    *
-   * @param operator connections of the operator role, or of the only role in a single-role setup
+   * @param operator a data source for the operator role, or for the only role in a single-role
+   *     setup
    * @return the console
    */
   public static FenceConsole of(DataSource operator) {
@@ -62,7 +63,7 @@ public final class FenceConsole {
    * Sets the data source for users without {@link Permission#OPERATE}, so that the database also
    * enforces read-only access. Default: the operator's data source.
    *
-   * @param dataSource connections of the viewer role
+   * @param dataSource a data source for the viewer role
    * @return a copy with this data source
    */
   public FenceConsole viewer(DataSource dataSource) {

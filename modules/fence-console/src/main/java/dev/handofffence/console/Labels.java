@@ -30,9 +30,11 @@ final class Labels {
     return pill(lower(status), lower(status).replace('_', ' '));
   }
 
-  static Html explanation(Explanation why) {
+  static Html explanation(Explanation explanation) {
     return Html.of(
-        "{}{}", why.text(), why.until().map(time -> Html.of(" until {}", timestamp(time))));
+        "{}{}",
+        explanation.text(),
+        explanation.until().map(time -> Html.of(" until {}", timestamp(time))));
   }
 
   static Html running(PermitView attempt) {

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Everything that is stuck, most urgent first. Ordinary failures, such as declines, come last. */
+/**
+ * Lists the problems that need an operator, most urgent first. Ordinary failures, such as declines,
+ * come last.
+ */
 final class NeedsAttentionPage {
 
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);

@@ -116,7 +116,7 @@ final class SearchPage {
 
   private List<Html> periods() {
     String chosen = selection.get(Selection.SINCE);
-    return Stream.concat(Stream.of(""), Selection.TIMES.keySet().stream())
+    return Stream.concat(Stream.of(""), Selection.PERIODS.keySet().stream())
         .map(
             value ->
                 Html.of(

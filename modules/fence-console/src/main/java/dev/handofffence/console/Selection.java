@@ -27,7 +27,7 @@ record Selection(Map<String, String> fields) {
   static final String CODE = "code";
   static final String SINCE = "since";
 
-  static final Map<String, Duration> TIMES = times();
+  static final Map<String, Duration> PERIODS = periods();
 
   private static final Map<String, String> LABELS =
       Map.of(
@@ -40,12 +40,12 @@ record Selection(Map<String, String> fields) {
 
   private static final List<String> NAMES = List.of(KEY, SCOPE, STATE, CONTRACT, CODE, SINCE);
 
-  private static Map<String, Duration> times() {
-    Map<String, Duration> times = new LinkedHashMap<>();
-    times.put("hour", Duration.ofHours(1));
-    times.put("day", Duration.ofDays(1));
-    times.put("week", Duration.ofDays(7));
-    return times;
+  private static Map<String, Duration> periods() {
+    Map<String, Duration> periods = new LinkedHashMap<>();
+    periods.put("hour", Duration.ofHours(1));
+    periods.put("day", Duration.ofDays(1));
+    periods.put("week", Duration.ofDays(7));
+    return periods;
   }
 
   static Selection of(ConsoleRequest request) {
@@ -70,7 +70,7 @@ record Selection(Map<String, String> fields) {
     return fields.getOrDefault(name, "");
   }
 
-  /** Returns a copy with another value of one field; an empty value removes it. */
+  /** Returns a copy with one field replaced; an empty value removes it. */
   Selection with(String name, String value) {
     Map<String, String> changed = new LinkedHashMap<>(fields);
     changed.put(name, value);
@@ -109,7 +109,7 @@ record Selection(Map<String, String> fields) {
 
   /**
    * Builds the filter. A UUID is treated as a job ID if that job exists, and otherwise as a key.
-   * Text that ends with an asterisk or is no job's key is a key prefix.
+   * Text that ends with an asterisk or matches no key exactly is treated as a key prefix.
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
@@ -139,9 +139,9 @@ record Selection(Map<String, String> fields) {
   }
 
   private static Duration period(String value) {
-    Duration period = TIMES.get(value);
+    Duration period = PERIODS.get(value);
     if (period == null) {
-      throw new FenceException(Problem.INVALID_REQUEST, "since must be one of " + TIMES.keySet());
+      throw new FenceException(Problem.INVALID_REQUEST, "since must be one of " + PERIODS.keySet());
     }
     return period;
   }

@@ -79,9 +79,9 @@ final class StorePage {
             ? Html.of(
                 """
                 <form class="actions" method="post" action="{}">{}
-                <fieldset><legend>Was the database restored from a backup, or may it have lost commits?</legend>
+                <fieldset><legend>Was the database restored from a backup, or could it have lost commits?</legend>
                 <label class="choice"><input type="radio" name="restored" value="yes" required>
-                <strong>Yes</strong><span>Only jobs that are safe to repeat run. The others must be resolved first.</span></label>
+                <strong>Yes</strong><span>Jobs run only if they are safe to repeat. The others must be resolved first.</span></label>
                 <label class="choice"><input type="radio" name="restored" value="no" required>
                 <strong>No</strong><span>All jobs continue from their recorded state.</span></label></fieldset>
                 <label>Reason<input name="reason" required maxlength="2000"></label>

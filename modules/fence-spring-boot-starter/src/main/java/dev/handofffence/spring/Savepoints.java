@@ -16,15 +16,15 @@ import org.jooq.exception.DataAccessException;
  */
 record Savepoints(ConnectionProvider connections) implements TransactionProvider {
 
-  private record ActiveSpan(Savepoint savepoint) implements Transaction {}
+  private record NestedTransaction(Savepoint savepoint) implements Transaction {}
 
-  private interface Step {
+  private interface ConnectionAction {
     void on(Connection connection) throws SQLException;
   }
 
   @Override
   public void begin(TransactionContext context) {
-    run(connection -> context.transaction(new ActiveSpan(connection.setSavepoint())));
+    run(connection -> context.transaction(new NestedTransaction(connection.setSavepoint())));
   }
 
   @Override
@@ -38,13 +38,13 @@ record Savepoints(ConnectionProvider connections) implements TransactionProvider
   }
 
   private static Savepoint savepoint(TransactionContext context) {
-    return ((ActiveSpan) Objects.requireNonNull(context.transaction())).savepoint;
+    return ((NestedTransaction) Objects.requireNonNull(context.transaction())).savepoint;
   }
 
-  private void run(Step step) {
+  private void run(ConnectionAction action) {
     Connection connection = Objects.requireNonNull(connections.acquire());
     try {
-      step.on(connection);
+      action.on(connection);
     } catch (SQLException e) {
       throw new DataAccessException("A savepoint failed", e);
     } finally {

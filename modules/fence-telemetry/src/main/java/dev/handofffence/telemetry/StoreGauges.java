@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Store-wide gauges, refreshed by a single query on a background thread. */
+/** Store-wide gauges, refreshed on a background thread. */
 final class StoreGauges implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.handofffence.metrics");

@@ -54,12 +54,10 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   static final String FAILING_CALLS = "fence.calls.failing";
 
-  /**
-   * Gauge of jobs that wait for an asynchronous outcome within its timeout, by contract and code.
-   */
+  /** Gauge: jobs that wait for an asynchronous outcome within its timeout, by contract and code. */
   public static final String PENDING = "fence.work.pending";
 
-  /** Gauge of unacknowledged conflicts, by contract and kind. Counts up to 1,000 in total. */
+  /** Gauge: unacknowledged conflicts, by contract and kind. Counts up to 1,000 in total. */
   public static final String CONFLICTS = "fence.work.conflicts";
 
   /** Gauge: 1 if the worker is healthy, otherwise 0. */
@@ -121,13 +119,13 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
     Gauge.builder(HEALTHY, worker, each -> each.health().isHealthy() ? 1 : 0)
         .description("1 if the worker is healthy, otherwise 0")
         .register(registry);
-    Gauge.builder(UTILIZATION, worker, each -> busy(each.health()))
+    Gauge.builder(UTILIZATION, worker, each -> utilization(each.health()))
         .description("Fraction of the worker's slots in use")
         .register(registry);
     return this;
   }
 
-  private static double busy(WorkerHealth health) {
+  private static double utilization(WorkerHealth health) {
     return health.concurrency() == 0 ? 0 : (double) health.running() / health.concurrency();
   }
 

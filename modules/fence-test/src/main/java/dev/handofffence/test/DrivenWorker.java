@@ -101,11 +101,11 @@ final class DrivenWorker implements TestWorker {
     Due before = new Due(0, 0);
     for (Due due = store.due(); due.count() > 0 && !due.equals(before); due = store.due()) {
       before = due;
-      pass();
+      runOnce();
     }
   }
 
-  private void pass() {
+  private void runOnce() {
     store.disableJitter();
     Worker.Builder worker = worker(running++);
     try {
@@ -174,11 +174,11 @@ final class DrivenWorker implements TestWorker {
         throw new IllegalStateException(
             "More than " + MAX_STEPS + " attempts in " + time + ": advance in smaller steps");
       }
-      store.pass(next.get());
+      store.advance(next.get());
       left = left.minus(next.get());
       next = runUntilNextEvent();
     }
-    store.pass(left);
+    store.advance(left);
     runDue();
   }
 

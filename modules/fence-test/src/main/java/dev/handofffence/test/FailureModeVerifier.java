@@ -54,11 +54,11 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   void check() {
     Report report = new Report(contract);
     try {
-      Outcome clean = outcome(Faults.NONE);
-      clean.requireCall();
-      report.add(clean);
+      Outcome baseline = outcome(Faults.NONE);
+      baseline.requireCall();
+      report.add(baseline);
       report.throwIfAny();
-      clean.requireSuccess();
+      baseline.requireSuccess();
       ExceptionMappings.check(run, provider);
       boolean usesFence = run.attempts().stream().anyMatch(WatchedAttempt::hasUsedFence);
       for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
@@ -104,12 +104,12 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   /** Copies the application's request without limits that could finish the job early. */
   private WorkRequest<P, R> request(String suffix) {
-    WorkRequest<P, R> given = requests.get();
+    WorkRequest<P, R> original = requests.get();
     WorkRequest<P, R> request =
         contract
-            .request(given.key() + suffix, given.payload())
+            .request(original.key() + suffix, original.payload())
             .retryPolicy(RetryPolicy.maxAttempts(100));
-    for (var header : given.headers().entrySet()) {
+    for (var header : original.headers().entrySet()) {
       request = request.header(header.getKey(), header.getValue());
     }
     return request;
@@ -121,7 +121,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
       if (next.isEmpty()) {
         return;
       }
-      store.pass(next.get());
+      store.advance(next.get());
       worker.runDue();
     }
   }

@@ -73,7 +73,7 @@ final class Faults {
   static FaultScenario keyExpiry(StoreTime store, Duration keyLifetime) {
     FaultScenario.Fault outage =
         attempt -> {
-          store.pass(keyLifetime);
+          store.advance(keyLifetime);
           throw new IllegalStateException("connection reset");
         };
     return new FaultScenario(KEY_EXPIRY, Point.APPLIED, outage, Expectation.ANY);
@@ -186,7 +186,7 @@ final class Faults {
 
   private void rotateEpoch(WatchedAttempt attempt) {
     UUID before = activate(UUID.randomUUID());
-    attempt.afterwards(() -> activate(before));
+    attempt.addCleanup(() -> activate(before));
   }
 
   private UUID activate(UUID epoch) {

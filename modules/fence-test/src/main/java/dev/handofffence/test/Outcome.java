@@ -33,7 +33,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     return mistakes;
   }
 
-  /** Throws when the executor has succeeded without this provider. */
+  /** Throws if the executor succeeded without calling this provider. */
   void requireCall() {
     if (wasAccepted() && run.attempts().stream().allMatch(attempt -> attempt.calls().isEmpty())) {
       throw new AssertionError(

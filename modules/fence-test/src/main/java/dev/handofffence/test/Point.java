@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 /** Fault injection points within an attempt. */
 enum Point {
-  /** The executor begins. */
+  /** The executor is about to run. */
   BEGUN,
   /** The callback is about to run in the handoff transaction. */
   CALLBACK,

@@ -43,7 +43,7 @@ final class Run {
   }
 
   /** Registers a cleanup action to run when the attempt returns. */
-  synchronized void afterwards(Runnable cleanup) {
+  synchronized void addCleanup(Runnable cleanup) {
     cleanups.add(cleanup);
   }
 

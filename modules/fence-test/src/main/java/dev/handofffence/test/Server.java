@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.postgresql.ds.common.BaseDataSource;
 
-/** A running PostgreSQL. */
+/** A running PostgreSQL server. */
 interface Server {
 
   /** Configures the data source with the server's address and superuser credentials. */

@@ -89,8 +89,8 @@ final class StoreFaultsSql {
   /** Makes the transaction fail at commit. */
   static void failCommit(DSLContext tx) {
     tx.execute(
-        "create temporary table every_way_out (id integer unique deferrable initially deferred) on"
+        "create temporary table fence_commit_fault (id integer unique deferrable initially deferred) on"
             + " commit drop");
-    tx.execute("insert into every_way_out values (1), (1)");
+    tx.execute("insert into fence_commit_fault values (1), (1)");
   }
 }

@@ -58,8 +58,8 @@ final class StoreTime {
   }
 
   /** Shifts all timestamps into the past. */
-  void pass(Duration time) {
-    owner.transaction(tx -> StoreTimeSql.pass(tx.dsl(), time));
+  void advance(Duration time) {
+    owner.transaction(tx -> StoreTimeSql.advance(tx.dsl(), time));
     providers.forEach(provider -> provider.advance(time));
   }
 
@@ -93,15 +93,15 @@ final class StoreTime {
   List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();
     String before = StoreTimeSql.scopes(tx);
-    StoreTimeSql.show(
+    StoreTimeSql.setScopes(
         tx,
         StoreTimeSql.seesAllScopes(tx)
             ? StoreTimeSql.allScopes(tx)
-            : owner.transactionResult(ours -> StoreTimeSql.allScopes(ours.dsl())));
+            : owner.transactionResult(ownerTx -> StoreTimeSql.allScopes(ownerTx.dsl())));
     try {
       return StoreTimeSql.enqueued(tx, contract.name());
     } finally {
-      StoreTimeSql.show(tx, before);
+      StoreTimeSql.setScopes(tx, before);
     }
   }
 

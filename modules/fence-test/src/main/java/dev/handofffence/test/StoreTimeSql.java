@@ -30,7 +30,7 @@ final class StoreTimeSql {
 
   /** Lists all scopes for row-level security, in case the role is not the owner. */
   static void showAllScopes(DSLContext tx) {
-    show(tx, allScopes(tx));
+    setScopes(tx, allScopes(tx));
   }
 
   /** Returns all scopes in the format of the session setting. */
@@ -49,7 +49,7 @@ final class StoreTimeSql {
     return text(tx, "select coalesce(current_setting('durable.scopes', true), '')");
   }
 
-  static void show(DSLContext tx, String scopes) {
+  static void setScopes(DSLContext tx, String scopes) {
     tx.fetch("select set_config('durable.scopes', ?, true)", scopes);
   }
 
@@ -72,7 +72,7 @@ final class StoreTimeSql {
     owner.execute("update durable.contract set retry_jitter = 0 where retry_jitter <> 0");
   }
 
-  static void pass(DSLContext tx, Duration time) {
+  static void advance(DSLContext tx, Duration time) {
     showAllScopes(tx);
     long micros = TimeUnit.MICROSECONDS.convert(time);
     tx.execute(

@@ -3,8 +3,7 @@ package dev.handofffence.test;
 import javax.sql.DataSource;
 
 /**
- * A temporary database with one pool per role. Without restricted roles, all three are the same
- * pool.
+ * A temporary database with one pool per role. Without restricted roles, all roles share one pool.
  *
  * @param application enqueues and runs jobs, and owns the application's tables
  * @param dispatcher polls for jobs

@@ -98,8 +98,8 @@ final class WatchedAttempt {
   }
 
   /** Registers a cleanup action to run when the executor returns. */
-  void afterwards(Runnable cleanup) {
-    run.afterwards(cleanup);
+  void addCleanup(Runnable cleanup) {
+    run.addCleanup(cleanup);
   }
 
   /** Marks the attempt as crashed, which blocks further effects. */

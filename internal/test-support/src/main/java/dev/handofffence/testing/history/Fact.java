@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** An observation about a job. The server and all processes share one machine's clock. */
 sealed interface Fact {
 
-  /** When it happened. */
+  /** The time of the observation. */
   Instant at();
 
   // Observed by the provider and the application; unaffected by crashes and restores
@@ -24,7 +24,7 @@ sealed interface Fact {
   record Canceled(Instant at) implements Fact {}
 
   /**
-   * An executor began.
+   * An executor was invoked.
    *
    * @param isPermitted whether another session could see a permit of this worker for this attempt
    */
@@ -121,8 +121,8 @@ sealed interface Fact {
       @Nullable Instant settledAt)
       implements Fact {
 
-    boolean is(String wanted) {
-      return state.equals(wanted);
+    boolean is(String expected) {
+      return state.equals(expected);
     }
 
     boolean isOf(UUID owner, int number) {
@@ -161,7 +161,7 @@ sealed interface Fact {
   /** The scope of the job was disabled. */
   record Disabled(Instant at) implements Fact {}
 
-  /** An epoch became the active one. */
+  /** An epoch was activated. */
   record Activated(Instant at, int epoch) implements Fact {}
 
   // Components
@@ -177,8 +177,8 @@ sealed interface Fact {
       return worker != null;
     }
 
-    boolean isLongerThan(Duration most) {
-      return until.isAfter(from.plus(most));
+    boolean isLongerThan(Duration max) {
+      return until.isAfter(from.plus(max));
     }
   }
 
@@ -200,7 +200,7 @@ sealed interface Fact {
       Duration attemptTimeout,
       boolean notifiesOnCompletion) {
 
-    /** Whether an effect with an ambiguous outcome may simply be repeated. */
+    /** Whether an effect with an ambiguous outcome is safe to repeat. */
     boolean isRepeatable() {
       return safety.equals("idempotent") || safety.equals("provider_keyed");
     }
@@ -209,7 +209,10 @@ sealed interface Fact {
       return lease.compareTo(retryInitial) < 0 ? retryInitial : lease;
     }
 
-    /** min(maximum, initial × 2^(n-1)) after attempt n, less the maximum jitter. */
+    /**
+     * Returns the minimum delay after attempt n: min(maximum, initial × 2^(n-1)), minus the maximum
+     * jitter.
+     */
     Duration delayAfter(int attempt) {
       Duration delay = retryInitial;
       for (int n = 1; n < attempt && delay.compareTo(retryMaximum) < 0; n++) {

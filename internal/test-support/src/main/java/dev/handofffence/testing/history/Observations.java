@@ -51,13 +51,13 @@ public final class Observations {
   }
 
   /**
-   * An executor began.
+   * Records an executor invocation.
    *
-   * @param work its job
+   * @param work the job id
    * @param worker the worker that runs it
    * @param attempt the number of the attempt
    * @param isPermitted whether another session can see a permit of this worker for this attempt
-   * @return the moment of the entry
+   * @return the time of the observation
    */
   public Instant invoked(UUID work, UUID worker, int attempt, boolean isPermitted) {
     return write(work, now -> new Invocation(now, worker, attempt, isPermitted));

@@ -53,7 +53,9 @@ public enum Rule {
     }
   },
 
-  /** Without the flag, the job could fail after its next refusal. */
+  /**
+   * Without the {@code ambiguous} flag, the job could finish as failed despite a possible effect.
+   */
   UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -109,7 +111,7 @@ public enum Rule {
     }
   },
 
-  /** A permit that was settled before the handoff committed was settled in spite of its lock. */
+  /** Detects a permit that was settled while an open handoff should have blocked the change. */
   HANDOFF_HOLDS_ITS_CLAIM(
       "locks the dispatch row `FOR UPDATE`, so it either waits for an open handoff or skips the job") {
     @Override
@@ -175,7 +177,7 @@ public enum Rule {
     }
   },
 
-  /** A later claim that began before, or while, the earlier one was held. */
+  /** Detects a claim that began before the previous claim ended. */
   CLAIMS_DO_NOT_OVERLAP("The lease generation increases with each claim and never decreases.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -190,7 +192,7 @@ public enum Rule {
     }
   },
 
-  /** An admitted permit without its lease, and a lease without its permit. */
+  /** Detects an {@code admitted} permit without a lease, or a lease without a permit. */
   CLAIM_AND_PERMIT_ARE_ATOMIC("A worker writes the claim and its permit in one commit.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -230,7 +232,7 @@ public enum Rule {
     }
   },
 
-  /** Detects an effect under a released claim or an outcome without effect. */
+  /** Detects an effect of an attempt whose permit was settled as {@code no_effect}. */
   NO_EFFECT_MEANS_NONE("Releasing a claim settles its permit as `no_effect`") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -369,7 +371,7 @@ public enum Rule {
 
   // Section 6: the fence
 
-  /** An effect whose handoff is not in the ledger. */
+  /** Detects an effect whose handoff is not in the ledger. */
   SENT_AFTER_THE_COMMIT("A handoff counts only after its commit is verified.") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
@@ -400,7 +402,7 @@ public enum Rule {
     return sentence;
   }
 
-  /** The facts that break the rule. */
+  /** Returns the facts that violate the rule. */
   List<Fact> breaches(WorkHistory work) {
     return breaking(work).<Fact>map(fact -> fact).toList();
   }

@@ -17,7 +17,7 @@ public record Violation(Rule rule, UUID work, List<String> facts, List<String> h
   @Override
   public String toString() {
     return """
-        Work %s breaks %s, "%s"
+        Job %s violates %s, "%s"
           by %s
           History:
             %s"""

@@ -59,12 +59,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Enqueued.class).filter(observed -> observed.work().equals(id));
   }
 
-  /** The contract; none when the store does not know the job. */
+  /** Returns the contract, or empty if the job is not in the store. */
   Stream<Contract> contract() {
     return all(Work.class).map(Work::contract);
   }
 
-  /** The state in which the job is. */
+  /** Returns the job's current state. */
   String state() {
     return Stream.concat(
             all(Dispatch.class).map(Dispatch::state), all(Finished.class).map(Finished::state))
@@ -147,7 +147,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .anyMatch(event -> !event.at().isBefore(from) && !event.at().isAfter(until));
   }
 
-  /** Whether the worker of a claim reported after another one had taken over. */
+  /**
+   * Whether the worker of a claim reported its outcome after another worker had recovered the job.
+   */
   boolean isReportedLate(Permit permit) {
     return all(Event.class)
         .anyMatch(
@@ -167,7 +169,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
             .anyMatch(pair.first()::isSettledAfter);
   }
 
-  /** Returns whether a reconciler was called too early or must not have been called. */
+  /**
+   * Returns whether a reconciler was called too early or for a job that does not allow
+   * reconciliation.
+   */
   boolean isTooSoon(Reconciliation reconciliation) {
     return contract()
         .anyMatch(
