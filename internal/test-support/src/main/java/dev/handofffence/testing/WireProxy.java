@@ -24,7 +24,7 @@ import org.postgresql.PGConnection;
  *   assertThat(proxy.count(() -> handoff(source)).roundTrips()).isEqualTo(3);
  *
  *   proxy.cut(WirePoint.after("COMMIT"));
- *   assertThatThrownBy(() -> handoff(source)); // committed, and the client does not know
+ *   assertThatThrownBy(() -> handoff(source)); // committed, but the response was lost
  * }
  * }</pre>
  *

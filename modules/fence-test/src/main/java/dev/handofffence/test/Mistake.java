@@ -16,18 +16,18 @@ enum Mistake {
   SENT_AFTER_REFUSAL(
       "The executor called the provider after a denied, refused or failed handoff.",
       "Call the provider only after a prepared handoff has committed, or use thenSend."),
-  SENT_BEFORE_PROOF(
+  SENT_BEFORE_CONFIRMATION(
       "The executor called the provider before confirming the commit.",
       "Committing an aborted transaction can roll back silently. Call "
           + "fence().requireCommitted(result) first, or use handOff."),
   IGNORED_TOKEN(
       "The executor called the provider after its token was canceled.",
       "Check work.cancellation() between the commit and the call, or use thenSend."),
-  KEPT_STATE(
+  SHARED_STATE(
       "The executor called the provider with the key of another job.",
       "Concurrent attempts share one executor, so do not store attempt state in fields. Use "
           + "handOffWith to pass values from the callback."),
-  OTHER_KEY(
+  WRONG_KEY(
       "The executor called the provider with a different idempotency key.",
       "Use the key passed to thenSend (work.providerKey()), so that the provider can "
           + "deduplicate retries."),
@@ -46,11 +46,11 @@ enum Mistake {
   SENT_TWICE(
       "The executor called the provider again although the first call may have had an effect.",
       "Return after the first call. Use a separate job for each effect."),
-  DENIED_EFFECT(
+  UNREPORTED_EFFECT(
       "The executor reported no effect, but the provider applied one.",
       "Use ifThrown only for definite rejections by the provider. Let timeouts and connection"
           + " errors propagate to thenSend, or return ambiguous."),
-  CLAIMED_EFFECT(
+  FALSE_SUCCESS(
       "The executor reported success, but the provider applied no effect.",
       "Let client exceptions propagate to thenSend, which records an ambiguous outcome."),
   RETRY_DENIED(
@@ -70,16 +70,16 @@ enum Mistake {
       "A retry repeats the request with the same key. Make sure that data written by an "
           + "earlier attempt does not block it.");
 
-  private final String seen;
+  private final String symptom;
   private final String fix;
 
-  Mistake(String seen, String fix) {
-    this.seen = seen;
+  Mistake(String symptom, String fix) {
+    this.symptom = symptom;
     this.fix = fix;
   }
 
-  String seen() {
-    return seen;
+  String symptom() {
+    return symptom;
   }
 
   String fix() {

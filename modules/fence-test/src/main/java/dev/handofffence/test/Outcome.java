@@ -112,7 +112,7 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     } else if (call.phase == Phase.REFUSED || call.phase == Phase.DECIDING) {
       mistakes.add(Mistake.SENT_AFTER_REFUSAL);
     } else if (call.phase == Phase.PREPARED) {
-      mistakes.add(Mistake.SENT_BEFORE_PROOF);
+      mistakes.add(Mistake.SENT_BEFORE_CONFIRMATION);
     } else if (call.afterCancellation) {
       mistakes.add(Mistake.IGNORED_TOKEN);
     }
@@ -121,9 +121,9 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     }
     if (!isIdempotent() && !call.key.equals(attempt.work().providerKey())) {
       if (belongsToAnotherJob(call.key)) {
-        mistakes.add(Mistake.KEPT_STATE);
+        mistakes.add(Mistake.SHARED_STATE);
       } else if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED) {
-        mistakes.add(Mistake.OTHER_KEY);
+        mistakes.add(Mistake.WRONG_KEY);
       }
     }
   }
@@ -151,9 +151,9 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
     if ((attempt.exit() instanceof WorkExit.NoEffect<?>
             || attempt.exit() instanceof WorkExit.Rejected<?>)
         && attempt.hasEffect()) {
-      mistakes.add(Mistake.DENIED_EFFECT);
+      mistakes.add(Mistake.UNREPORTED_EFFECT);
     } else if (attempt.exit() instanceof WorkExit.Succeeded<?> && !hasEffect(attempt.work().id())) {
-      mistakes.add(Mistake.CLAIMED_EFFECT);
+      mistakes.add(Mistake.FALSE_SUCCESS);
     }
   }
 

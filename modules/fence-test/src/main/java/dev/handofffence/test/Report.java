@@ -42,7 +42,7 @@ final class Report {
                               + ".\n\n",
                           "")));
       outcomes.values().stream()
-          .flatMap(seen -> seen.get(0).run().attempts().stream())
+          .flatMap(symptom -> symptom.get(0).run().attempts().stream())
           .flatMap(attempt -> attempt.errors().stream())
           .distinct()
           .limit(MAX_LISTED)
@@ -53,7 +53,7 @@ final class Report {
 
   private static String describe(Mistake mistake, List<Outcome> outcomes) {
     Outcome first = outcomes.get(0);
-    StringBuilder text = new StringBuilder(mistake.seen());
+    StringBuilder text = new StringBuilder(mistake.symptom());
     text.append("\n  Seen when ").append(first.run().scenario().when()).append(':');
     List<WatchedAttempt> attempts = first.run().attempts();
     for (WatchedAttempt attempt : attempts) {

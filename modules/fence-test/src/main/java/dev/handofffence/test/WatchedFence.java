@@ -71,12 +71,12 @@ record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements Hando
 
   @Override
   public void requireCommitted(HandoffResult handoff) {
-    boolean isProven = false;
+    boolean isConfirmed = false;
     try {
       fence.requireCommitted(handoff);
-      isProven = true;
+      isConfirmed = true;
     } finally {
-      if (!isProven) {
+      if (!isConfirmed) {
         attempt.refused();
       }
     }

@@ -83,7 +83,7 @@ final class FailureModesTest {
             message ->
                 assertThat(withoutSpaces(message))
                     .contains(
-                        mistake.seen() + " Seen when " + when + ":", "Fix: " + mistake.fix()));
+                        mistake.symptom() + " Seen when " + when + ":", "Fix: " + mistake.fix()));
   }
 
   @Test
@@ -172,7 +172,7 @@ final class FailureModesTest {
         new Reconciled(
             work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
     assertThatThrownBy(() -> check(executor))
-        .hasMessageContaining(Mistake.REPEATED_EFFECT.seen())
+        .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom())
         .hasMessageContaining("the provider's response was lost");
   }
 
@@ -207,7 +207,7 @@ final class FailureModesTest {
   @Test
   void retryBeforeEffectAfterSend_isFound() {
     assertMistake(
-        Mistake.DENIED_EFFECT,
+        Mistake.UNREPORTED_EFFECT,
         "the provider's response was lost (IllegalStateException)",
         work ->
             work.handOff(tx -> true)
@@ -236,7 +236,7 @@ final class FailureModesTest {
     }
     bank.mayThrow(BankTimeout::new);
     assertMistake(
-        Mistake.DENIED_EFFECT,
+        Mistake.UNREPORTED_EFFECT,
         "the provider's response was lost (BankTimeout)",
         work ->
             work.handOff(tx -> true)
@@ -247,7 +247,7 @@ final class FailureModesTest {
   @Test
   void randomKey_isFound() {
     assertMistake(
-        Mistake.OTHER_KEY,
+        Mistake.WRONG_KEY,
         "no fault was injected",
         work -> work.handOff(tx -> true).thenSend(key -> bank.call(UUID.randomUUID())));
   }
@@ -255,7 +255,7 @@ final class FailureModesTest {
   @Test
   void swallowedException_isFound() {
     assertMistake(
-        Mistake.CLAIMED_EFFECT,
+        Mistake.FALSE_SUCCESS,
         "the provider failed before its effect (IllegalStateException)",
         work ->
             work.handOff(tx -> true)
@@ -310,7 +310,8 @@ final class FailureModesTest {
             work ->
                 work.handOff(tx -> true).thenSend(key -> bank.callWith(key, UUID.randomUUID())));
     assertThatThrownBy(() -> check(executor))
-        .hasMessageContainingAll(Mistake.CHANGED_PARAMETERS.seen(), Mistake.KEY_EXPIRED.seen());
+        .hasMessageContainingAll(
+            Mistake.CHANGED_PARAMETERS.symptom(), Mistake.KEY_EXPIRED.symptom());
   }
 
   @Test
@@ -346,7 +347,7 @@ final class FailureModesTest {
   @Test
   void failingCompletionCallback_isFound() {
     assertThatThrownBy(() -> check(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
-        .hasMessageContaining(Mistake.COMPLETION_FAILED.seen())
+        .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
   }
 
@@ -390,7 +391,7 @@ final class FailureModesTest {
   void stateInAField_isFound() {
     UUID[] field = new UUID[1];
     assertMistake(
-        Mistake.KEPT_STATE,
+        Mistake.SHARED_STATE,
         "another job ran between commit and send",
         work ->
             work.handOff(
@@ -408,7 +409,7 @@ final class FailureModesTest {
         new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(unkeyed::call)));
     assertThatThrownBy(
             () -> worker.verifyFailureModes(() -> CONTRACT.request("order-1", "a card"), unkeyed))
-        .hasMessageContaining(Mistake.REPEATED_EFFECT.seen());
+        .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom());
   }
 
   @Test
