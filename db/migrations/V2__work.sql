@@ -114,6 +114,7 @@ CREATE TABLE durable.worker
     heartbeat_at       timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
     heartbeat_interval interval    NOT NULL DEFAULT '5 seconds',
     contracts          text[]      NOT NULL DEFAULT '{}',
+    reconcilers        text[]      NOT NULL DEFAULT '{}',
     idle_until         timestamptz,
     drain_requested_at timestamptz,
     stopped_at         timestamptz,
@@ -122,6 +123,7 @@ CREATE TABLE durable.worker
 );
 
 COMMENT ON COLUMN durable.worker.contracts IS 'The names of the contracts that the worker runs.';
+COMMENT ON COLUMN durable.worker.reconcilers IS 'The names of the contracts for which the worker has a reconciler.';
 COMMENT ON COLUMN durable.worker.idle_until IS
     'Until this time the worker is idle and listening, so enqueueing sends it a notification.';
 

@@ -145,6 +145,7 @@ DECLARE
     cutoff constant       timestamptz := pg_catalog.clock_timestamp() - pg_catalog.make_interval(secs => ttl_seconds);
     cutoff_id constant    uuid        := durable.first_id_at(cutoff);
     batch                 uuid[];
+    expired               uuid[];
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 604800, max_rows);
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
@@ -154,12 +155,17 @@ BEGIN
                   WHERE w.scope_key = scope AND w.work_id > after_work AND w.work_id < cutoff_id
                   ORDER BY w.work_id
                   LIMIT max_rows);
-    DELETE
-    FROM durable.work w
-    WHERE w.scope_key = scope
-      AND w.work_id = ANY (batch)
-      AND w.payload IS NULL
-      AND w.finished_at < cutoff;
+    -- Lock before looking for conflicts, because a webhook may add one concurrently.
+    expired := ARRAY(SELECT w.work_id
+                     FROM durable.work w
+                     WHERE w.scope_key = scope AND w.work_id = ANY (batch) AND w.payload IS NULL AND w.finished_at < cutoff
+                         FOR NO KEY UPDATE SKIP LOCKED);
+    expired := ARRAY(SELECT pg_catalog.unnest(expired)
+                     EXCEPT
+                     SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
+    DELETE FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = ANY (expired);
+    DELETE FROM durable.work_event e WHERE e.scope_key = scope AND e.work_id = ANY (expired);
+    DELETE FROM durable.work w WHERE w.scope_key = scope AND w.work_id = ANY (expired);
     GET DIAGNOSTICS removed = ROW_COUNT;
     DELETE
     FROM durable.operator_command c
@@ -230,7 +236,7 @@ DECLARE
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
     scope := (SELECT s.scope_key FROM durable.scope s WHERE s.scope_id = scope_name);
-    SELECT w.work_id, w.fingerprint = ''
+    SELECT w.work_id, w.fingerprint = '' AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = w.work_id)
     INTO job, is_erased
     FROM durable.work w
     WHERE w.scope_key = scope AND w.idempotency_key = job_key AND w.contract_name = job_contract

@@ -115,6 +115,7 @@ FROM (VALUES
           ('operator', 'failover', 'UPDATE', 'acknowledged_at actor reason'),
           ('operator', 'handoff', 'SELECT', NULL),
           ('operator', 'integrity_problems', 'EXECUTE', NULL),
+          ('operator', 'jobs_ambiguous_only_by', 'EXECUTE', NULL),
           ('operator', 'list_providers', 'EXECUTE', NULL),
           ('operator', 'lock_exclusively', 'EXECUTE', NULL),
           ('operator', 'lock_holders', 'EXECUTE', NULL),

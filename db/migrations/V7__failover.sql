@@ -36,6 +36,7 @@ COMMENT ON TABLE durable.sentinel IS 'PostgreSQL empties this table when it star
 CREATE TABLE durable.failover
 (
     failover_id     integer     NOT NULL,
+    lost_after      timestamptz NOT NULL,
     detected_at     timestamptz NOT NULL,
     kind            text        NOT NULL,
     lossless        boolean     NOT NULL,
@@ -47,6 +48,7 @@ CREATE TABLE durable.failover
 );
 
 COMMENT ON TABLE durable.failover IS 'Every detected failover and restore.';
+COMMENT ON COLUMN durable.failover.lost_after IS 'The start of the loss interval: every earlier claim has survived.';
 
 -- Managed services may revoke or disable these functions.
 CREATE FUNCTION durable.server_identity(OUT system_id bigint, OUT timeline bigint, OUT table_oid bigint)
@@ -161,6 +163,28 @@ WITH marked AS (
 SELECT count(*) FROM marked
 $$;
 
+-- Returns a time that precedes every lost claim. Heartbeats and claims check the server first, so during a recovery all
+-- stored ones come from the previous server. A sample of claims covers applications that only use runOnce.
+CREATE FUNCTION durable.loss_interval_start() RETURNS timestamptz
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    latest timestamptz := greatest((SELECT created_at FROM durable.store), (SELECT max(heartbeat_at) FROM durable.worker));
+    scope  bigint;
+BEGIN
+    FOR scope IN SELECT scope_key FROM durable.scope LIMIT 100
+        LOOP
+            latest := greatest(latest, (SELECT p.granted_at FROM durable.permit p WHERE p.scope_key = scope ORDER BY p.work_id DESC LIMIT 1));
+        END LOOP;
+    -- A lost job may itself have repeated one that an earlier failover lost.
+    RETURN least(latest, (SELECT min(lost_after) FROM durable.failover WHERE NOT lossless AND detected_at > latest - interval '12 hours'));
+END
+$$;
+
 -- The server row serializes concurrent callers. Those that time out retry, instead of piling up behind a long recovery.
 CREATE FUNCTION durable.recover_from_failover() RETURNS void
     LANGUAGE plpgsql
@@ -182,6 +206,7 @@ BEGIN
     END IF;
     entry.failover_id := (SELECT coalesce(max(failover_id), 0) + 1 FROM durable.failover);
     entry.detected_at := clock_timestamp();
+    entry.lost_after := least(durable.loss_interval_start(), entry.detected_at);
     IF known.synchronous AND entry.kind = 'promotion' THEN
         entry.reason := 'synchronous replication';
         entry.ambiguous_jobs := 0;
@@ -216,9 +241,28 @@ $$;
 COMMENT ON FUNCTION durable.check_server() IS
     'Recovers from a pending failover. Called at the start of every transaction that claims a job or concludes that nothing was sent.';
 
--- After a failover, a new job may repeat one that ran and was lost. Both have the same provider key, so a reconciler can
--- detect the earlier effect.
-CREATE FUNCTION durable.reconcile_new_jobs() RETURNS trigger
+-- Combines the failovers whose replay period is open for a contract. Returns no row if there is none.
+CREATE FUNCTION durable.replay_period(contract_name text, safety durable.provider_safety)
+    RETURNS TABLE (failover_id integer, lost_after timestamptz, detected_at timestamptz, has_reconciler boolean)
+    LANGUAGE sql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT min(f.failover_id), min(f.lost_after), max(f.detected_at), c.has_reconciler
+FROM durable.failover f,
+     (SELECT (SELECT contract_name = ANY (w.reconcilers) FROM durable.worker w WHERE contract_name = ANY (w.contracts)
+              ORDER BY w.heartbeat_at DESC LIMIT 1) IS TRUE AS has_reconciler) c
+WHERE NOT f.lossless AND safety <> 'manual_resolution'
+  AND (f.detected_at > clock_timestamp() - interval '1 hour'
+    OR f.acknowledged_at IS NULL
+           AND (safety = 'reconcile_before_retry' OR c.has_reconciler AND f.detected_at > clock_timestamp() - interval '12 hours'))
+GROUP BY c.has_reconciler
+$$;
+
+-- After a failover, a new job may repeat one that ran and was lost, so it starts as ambiguous.
+--
+-- Every enqueue runs this. A session never moves to another server, so it checks each version of the server row only once.
+CREATE FUNCTION durable.mark_repeated_jobs() RETURNS trigger
     LANGUAGE plpgsql
     SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -227,39 +271,82 @@ CREATE FUNCTION durable.reconcile_new_jobs() RETURNS trigger
 AS
 $$
 DECLARE
-    first_id      integer;
-    last_detected timestamptz;
+    c record;
 BEGIN
-    IF NOT EXISTS (SELECT FROM durable.contract
-                   WHERE contract_key = ANY (ARRAY(SELECT contract_key FROM inserted)) AND provider_safety = 'reconcile_before_retry') THEN
+    PERFORM FROM durable.server s
+    WHERE concat(s.tableoid, '/', s.xmin) = current_setting('durable.checked_server', true);
+    IF FOUND THEN
         RETURN NULL;
     END IF;
     PERFORM durable.check_server();
-    SELECT min(failover_id), max(detected_at) INTO first_id, last_detected
-    FROM durable.failover
-    WHERE NOT lossless AND (acknowledged_at IS NULL OR detected_at > clock_timestamp() - interval '1 hour');
-    IF first_id IS NOT NULL THEN
-        WITH marked AS (
-            UPDATE durable.dispatch d
-                SET state = 'suspended', reason = 'reconciliation_required', ambiguous = true, failover_id = first_id,
-                    due_at = clock_timestamp(), reconcile_at = greatest(clock_timestamp(), last_detected + c.lease_duration)
-                FROM inserted i JOIN durable.contract c USING (contract_key)
-                WHERE d.scope_key = i.scope_key AND d.work_id = i.work_id
-                    AND (d.state = 'ready') IS TRUE AND c.provider_safety = 'reconcile_before_retry'
-                RETURNING d.scope_key, d.work_id, d.lease_generation, d.reason, d.due_at)
-        INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
-        SELECT due_at, scope_key, work_id, lease_generation, 'failover', reason::text FROM marked;
+    -- Recovery updates the server row, so the cached version also proves that no replay period has begun.
+    IF NOT EXISTS (SELECT FROM durable.failover
+                   WHERE NOT lossless AND (acknowledged_at IS NULL OR detected_at > clock_timestamp() - interval '1 hour')) THEN
+        PERFORM set_config('durable.checked_server', concat(s.tableoid, '/', s.xmin), false) FROM durable.server s;
+        RETURN NULL;
     END IF;
+    FOR c IN SELECT *, provider_safety = 'reconcile_before_retry' AS suspends, idempotency_window - attempt_timeout AS usable_window,
+                    clock_timestamp() AS now
+             FROM durable.contract, durable.replay_period(name, provider_safety)
+             WHERE contract_key = ANY (ARRAY(SELECT contract_key FROM inserted))
+        LOOP
+            WITH marked AS (
+                UPDATE durable.dispatch d
+                    SET ambiguous = true,
+                        failover_id = c.failover_id,
+                        repeat_until = greatest(i.earliest_send + c.usable_window,
+                                                CASE WHEN NOT c.has_reconciler THEN d.due_at + c.usable_window / 2 END),
+                        state = CASE WHEN c.suspends THEN 'suspended' ELSE d.state END,
+                        reason = CASE WHEN c.suspends THEN 'reconciliation_required' ELSE d.reason END,
+                        due_at = CASE WHEN c.suspends THEN c.now ELSE d.due_at END,
+                        reconcile_at = CASE WHEN c.suspends THEN greatest(c.now, c.detected_at + c.lease_duration) END
+                    FROM (SELECT scope_key, work_id, c.lost_after + make_interval(secs => extract(epoch FROM due_at - c.now)) AS earliest_send
+                          FROM inserted
+                          WHERE contract_key = c.contract_key AND state = 'ready') i
+                    WHERE d.scope_key = i.scope_key AND d.work_id = i.work_id AND (c.suspends OR i.earliest_send <= c.detected_at)
+                    RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code)
+            INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
+            SELECT c.now, scope_key, work_id, 0, 'failover', code
+            FROM marked
+            WHERE lease_generation = 0; -- otherwise check_server() has just recorded the event
+        END LOOP;
     RETURN NULL;
 END
 $$;
 
-CREATE TRIGGER dispatch_reconcile_new_trg
+CREATE TRIGGER dispatch_mark_repeated_trg
     AFTER INSERT ON durable.dispatch REFERENCING NEW TABLE AS inserted
-    FOR EACH STATEMENT EXECUTE FUNCTION durable.reconcile_new_jobs();
+    FOR EACH STATEMENT EXECUTE FUNCTION durable.mark_repeated_jobs();
 
--- Reverses mark_ambiguous() for the jobs that have no other cause of ambiguity, and returns their number. A job that was
--- suspended by a later attempt or a cancellation needs a state transition, which is left to the resolve command.
+-- Lists the jobs that have no cause of ambiguity except the given failover. A job that an attempt or a cancellation has
+-- suspended since then needs a state transition, which is left to the resolve command.
+CREATE FUNCTION durable.jobs_ambiguous_only_by(id integer)
+    RETURNS TABLE (scope_key bigint, scope_id text, work_id uuid, revision integer, resumes boolean, needs_resolution boolean)
+    LANGUAGE sql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT d.scope_key, s.scope_id, d.work_id, d.revision,
+       d.reason IN ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution') AND d.due_at >= mark.at,
+       d.state = 'suspended' AND (d.cancel_requested_at IS NOT NULL OR EXISTS (
+           SELECT FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.settled_at >= mark.at))
+FROM durable.failover f
+         JOIN durable.dispatch d ON d.failover_id = f.failover_id
+         JOIN durable.scope s ON s.scope_key = d.scope_key,
+     -- An earlier failover may have marked the job first.
+     LATERAL (SELECT least(f.detected_at, min(e.recorded_at)) AS at
+              FROM durable.work_event e
+              WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark
+WHERE f.failover_id = id AND d.ambiguous
+  AND NOT EXISTS (SELECT FROM durable.failover later WHERE later.failover_id > id AND NOT later.lossless)
+  -- A release after a rotation may have marked the same jobs.
+  AND NOT EXISTS (SELECT FROM durable.epoch WHERE epoch_no > 1 AND activated_at > f.detected_at)
+  AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = d.scope_key AND o.work_id = d.work_id AND o.kind <> 'rejected')
+  AND NOT EXISTS (SELECT FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.state = 'unresolved')
+$$;
+
+-- Removes the ambiguity that a failover caused, where that needs no resolution. Returns the number of jobs.
 CREATE FUNCTION durable.confirm_no_data_loss(id integer, confirmed_by text, justification text) RETURNS bigint
     LANGUAGE plpgsql
     SECURITY DEFINER
@@ -277,8 +364,7 @@ BEGIN
     SET lossless = true, acknowledged_at = clock_timestamp(), actor = confirmed_by, reason = justification
     WHERE failover_id = id AND NOT lossless
     RETURNING detected_at INTO detected;
-    -- A release after a rotation may have marked the same jobs.
-    IF NOT FOUND OR EXISTS (SELECT FROM durable.epoch WHERE activated_at > detected) THEN
+    IF NOT FOUND OR EXISTS (SELECT FROM durable.epoch WHERE epoch_no > 1 AND activated_at > detected) THEN
         RETURN 0;
     END IF;
     next_id := (SELECT min(failover_id) FROM durable.failover WHERE failover_id > id AND NOT lossless);
@@ -286,20 +372,7 @@ BEGIN
         UPDATE durable.dispatch SET failover_id = next_id WHERE failover_id = id;
         RETURN 0;
     END IF;
-    WITH eligible AS (
-        SELECT d.scope_key, d.work_id,
-               d.reason IN ('ambiguous_outcome', 'reconciliation_required', 'manual_resolution') AND d.due_at >= mark.at AS resumes
-        FROM durable.dispatch d,
-             -- An earlier failover may have marked the job first.
-             LATERAL (SELECT least(detected, min(e.recorded_at)) AS at
-                      FROM durable.work_event e
-                      WHERE e.scope_key = d.scope_key AND e.work_id = d.work_id AND e.event = 'failover') mark
-        WHERE d.failover_id = id AND d.ambiguous
-          AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = d.scope_key AND o.work_id = d.work_id AND o.kind <> 'rejected')
-          AND (d.state <> 'suspended' OR d.cancel_requested_at IS NULL)
-          AND NOT EXISTS (SELECT FROM durable.permit p
-                          WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id
-                            AND (p.state = 'unresolved' OR d.state = 'suspended' AND p.settled_at >= mark.at))),
+    WITH eligible AS (SELECT * FROM durable.jobs_ambiguous_only_by(id) WHERE NOT needs_resolution),
          cleared AS (
              UPDATE durable.dispatch d
                  SET ambiguous = false, failover_id = NULL, repeat_until = NULL, reconcile_at = NULL, revision = d.revision + 1,

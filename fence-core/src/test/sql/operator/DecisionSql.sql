@@ -875,13 +875,7 @@ select
   where (
     durable.outcome.scope_key = durable.work_state.scope_key
     and durable.outcome.work_id = durable.work_state.work_id
-    and (
-      durable.outcome.kind = 'applied'
-      or (
-        durable.outcome.kind = 'pending'
-        and durable.outcome.recorded_at > durable.work_state.finished_at
-      )
-    )
+    and durable.outcome.kind = 'applied'
   )))) is true) as late_effect
 from durable.work_state
   join durable.contract
@@ -890,7 +884,6 @@ from durable.work_state
     on durable.scope.scope_key = durable.work_state.scope_key
 where (
   durable.work_state.scope_key = :scope_key
-  and not (durable.work_state.purged)
   and durable.work_state.work_id = any (
     cast(
       :target_work_id
@@ -922,7 +915,10 @@ select
   durable.work.scope_key,
   durable.work.work_id,
   durable.work.contract_key,
-  durable.epoch.epoch_no,
+  (
+    select durable.store.epoch_no
+    from durable.store
+  ),
   durable.work.revision,
   (coalesce(last.lease_generation, 0) + 1),
   coalesce(last.attempt, 0),
@@ -932,30 +928,59 @@ select
   cast('suspended' as durable.dispatch_state),
   cast('ambiguous_outcome' as durable.suspend_reason),
   durable.contract.notify_on_completion,
-  (
-    durable.work.finished_at < greatest(
-      durable.epoch.activated_at,
-      (
-        select max(durable.failover.detected_at)
-        from durable.failover
-        where durable.failover.lossless = false
+  (((
+    durable.work.finished_at < (
+      select max(durable.epoch.activated_at)
+      from durable.epoch
+      where durable.epoch.epoch_no > 1
+    )
+    or (
+      select durable.store.epoch_no
+      from durable.store
+    ) > (
+      select max(durable.permit.epoch_no)
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
       )
     )
-    or coalesce(last.epoch_no, durable.epoch.epoch_no) < durable.epoch.epoch_no
-  )
+    or (exists (select 1 as one
+    from durable.failover
+    where (
+      durable.failover.lossless = false
+      and (
+        durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          and durable.work.enqueued_at between durable.failover.detected_at and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+        )
+      )
+    )))
+    or (exists (select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'pending'
+      and durable.outcome.recorded_at > durable.work.finished_at
+    )
+    except
+    select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'rejected'
+    )))
+  )) is true)
 from durable.work
   join durable.contract
     on durable.contract.contract_key = durable.work.contract_key
-  join durable.epoch
-    on durable.epoch.epoch_no = (
-      select durable.store.epoch_no
-      from durable.store
-    )
   cross join lateral (
     select
       max(durable.permit.lease_generation) as lease_generation,
-      max(durable.permit.attempt) as attempt,
-      max(durable.permit.epoch_no) as epoch_no
+      max(durable.permit.attempt) as attempt
     from durable.permit
     where (
       durable.permit.scope_key = durable.work.scope_key

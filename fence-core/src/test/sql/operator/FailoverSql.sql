@@ -9,12 +9,24 @@ where (
   and durable.failover.acknowledged_at is null
 );
 
+-- FailoverSql.AMBIGUOUS
+select jobs_ambiguous_only_by.scope_id, jobs_ambiguous_only_by.work_id, jobs_ambiguous_only_by.revision
+from durable.jobs_ambiguous_only_by(:failover_id);
+
 -- FailoverSql.CONFIRM_NO_DATA_LOSS
 select durable.confirm_no_data_loss(:failover_id, :actor, :reason) as cleared;
+
+-- FailoverSql.COUNT_AMBIGUOUS
+select cast(
+  count(*)
+  as bigint
+) as changed
+from durable.jobs_ambiguous_only_by(:failover_id);
 
 -- FailoverSql.LIST
 select
   durable.failover.failover_id,
+  durable.failover.lost_after,
   durable.failover.detected_at,
   durable.failover.kind,
   durable.failover.lossless,

@@ -91,6 +91,7 @@ where (
   durable.permit.scope_key = :scope_key
   and durable.permit.work_id = cast(:work_id as uuid)
   and durable.permit.lease_generation = :generation
+  and durable.permit.state <> cast('admitted' as durable.permit_state)
 );
 
 -- OutcomeSql.OUTCOMES
@@ -125,6 +126,14 @@ order by durable.permit.lease_generation;
 
 -- OutcomeSql.READ[0]: OutcomeSql.PERMITS
 -- OutcomeSql.READ[1]: OutcomeSql.OUTCOMES
+
+-- OutcomeSql.REPEATED_JOB
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.provider_key = cast(:provider_key as uuid)
+  and ((durable.work.scope_key = :scope_key) is true)
+);
 
 -- OutcomeSql.SET_LOCK_TIMEOUT[0]
 select pg_catalog.set_config('lock_timeout', :lock_timeout, true);

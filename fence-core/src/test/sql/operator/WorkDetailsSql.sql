@@ -15,6 +15,102 @@ where (
 order by durable.work_history.recorded_at desc, durable.work_history.lease_generation desc, durable.work_history.step desc, durable.work_history.event desc
 fetch next 100 rows only;
 
+-- WorkDetailsSql.JOB
+select
+  (((
+    durable.work.finished_at < (
+      select max(durable.epoch.activated_at)
+      from durable.epoch
+      where durable.epoch.epoch_no > 1
+    )
+    or (
+      select durable.store.epoch_no
+      from durable.store
+    ) > (
+      select max(durable.permit.epoch_no)
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
+      )
+    )
+    or (exists (select 1 as one
+    from durable.failover
+    where (
+      durable.failover.lossless = false
+      and (
+        durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          and durable.work.enqueued_at between durable.failover.detected_at and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+        )
+      )
+    )))
+    or (exists (select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'pending'
+      and durable.outcome.recorded_at > durable.work.finished_at
+    )
+    except
+    select durable.outcome.reference
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.kind = 'rejected'
+    )))
+  )) is true) as may_hide_effect,
+  coalesce(
+    (
+      select durable.outcome.reference
+      from durable.outcome
+      where (
+        durable.outcome.scope_key = durable.work.scope_key
+        and durable.outcome.work_id = durable.work.work_id
+        and durable.outcome.kind = 'pending'
+        and (
+          select durable.permit.reference
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work.scope_key
+            and durable.permit.work_id = durable.work.work_id
+            and durable.permit.reference is not null
+            and (
+              durable.permit.state = cast('applied' as durable.permit_state)
+              or durable.permit.settled_at > durable.outcome.recorded_at
+              or durable.outcome.lease_generation between 1 and durable.permit.lease_generation
+            )
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ) is null
+      )
+      order by durable.outcome.entry desc
+      fetch next 1 rows only
+    ),
+    (
+      select durable.permit.reference
+      from durable.permit
+      where (
+        durable.permit.scope_key = durable.work.scope_key
+        and durable.permit.work_id = durable.work.work_id
+        and durable.permit.reference is not null
+      )
+      order by durable.permit.lease_generation desc
+      fetch next 1 rows only
+    )
+  ) as reference
+from durable.work
+  join durable.contract
+    on durable.contract.contract_key = durable.work.contract_key
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = cast(:work_id as uuid)
+);
+
 -- WorkDetailsSql.OUTCOMES
 select durable.outcome.recorded_at, durable.outcome.kind, durable.outcome.reference
 from durable.outcome
@@ -63,3 +159,4 @@ fetch next 100 rows only;
 -- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
 -- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY
 -- WorkDetailsSql.READ[3]: WorkDetailsSql.OUTCOMES
+-- WorkDetailsSql.READ[4]: WorkDetailsSql.JOB

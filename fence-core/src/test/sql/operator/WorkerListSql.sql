@@ -29,6 +29,7 @@ select
   durable.worker.heartbeat_at,
   durable.worker.heartbeat_interval,
   durable.worker.contracts,
+  durable.worker.reconcilers,
   durable.worker.idle_until,
   durable.worker.drain_requested_at,
   durable.worker.stopped_at,

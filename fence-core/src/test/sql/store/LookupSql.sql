@@ -82,6 +82,33 @@ select
   ) as code,
   coalesce(
     (
+      select durable.outcome.reference
+      from durable.outcome
+      where (
+        durable.outcome.scope_key = durable.work.scope_key
+        and durable.outcome.work_id = durable.work.work_id
+        and durable.outcome.kind = 'pending'
+        and (
+          select durable.permit.reference
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work.scope_key
+            and durable.permit.work_id = durable.work.work_id
+            and durable.permit.reference is not null
+            and (
+              durable.permit.state = cast('applied' as durable.permit_state)
+              or durable.permit.settled_at > durable.outcome.recorded_at
+              or durable.outcome.lease_generation between 1 and durable.permit.lease_generation
+            )
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ) is null
+      )
+      order by durable.outcome.entry desc
+      fetch next 1 rows only
+    ),
+    (
       select durable.permit.reference
       from durable.permit
       where (
@@ -90,17 +117,6 @@ select
         and durable.permit.reference is not null
       )
       order by durable.permit.lease_generation desc
-      fetch next 1 rows only
-    ),
-    (
-      select durable.outcome.reference
-      from durable.outcome
-      where (
-        durable.outcome.scope_key = durable.work.scope_key
-        and durable.outcome.work_id = durable.work.work_id
-        and durable.outcome.kind = 'pending'
-      )
-      order by durable.outcome.entry desc
       fetch next 1 rows only
     )
   ) as reference

@@ -32,6 +32,7 @@ insert into durable.worker (
   display_name,
   epoch,
   contracts,
+  reconcilers,
   heartbeat_interval,
   idle_until
 )
@@ -41,6 +42,10 @@ select
   cast(:epoch as uuid),
   cast(
     :contracts
+    as varchar[]
+  ),
+  cast(
+    :reconcilers
     as varchar[]
   ),
   (:interval_micros * interval '1 microsecond'),

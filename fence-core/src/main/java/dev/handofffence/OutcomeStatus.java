@@ -13,6 +13,6 @@ public enum OutcomeStatus {
   DUPLICATE,
   /** The outcome contradicts the job's record. It was stored and reported to operators. */
   CONFLICT,
-  /** The job does not exist in this scope or has been purged. Nothing was stored. */
+  /** The job does not exist in this scope or its key has expired. Nothing was stored. */
   NOT_FOUND
 }

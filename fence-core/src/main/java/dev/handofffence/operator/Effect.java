@@ -6,6 +6,9 @@ public enum Effect {
   YES,
   /** No attempt has had an effect so far. */
   NO,
-  /** The job is running, pending or ambiguous, or its outcomes contradict each other. */
+  /**
+   * The job is running, pending or ambiguous, its outcomes contradict each other, or a failover or
+   * restore may have lost an attempt.
+   */
   UNKNOWN
 }

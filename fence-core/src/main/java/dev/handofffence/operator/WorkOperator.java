@@ -235,8 +235,9 @@ public interface WorkOperator {
   CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Creates an operator that evaluates commands without changing anything. Commands that have no
-   * preview, such as {@link #pause}, throw {@link FenceException} DUR100. To apply a command to
+   * Creates an operator that evaluates commands without changing anything. Each command returns
+   * what it would return, and {@link #prepareSwitchover} does not wait. Flow control and schedule
+   * commands are executed and rolled back, so they briefly hold their locks. To apply a command to
    * exactly the jobs that were previewed:
    *
    * <pre>{@code
@@ -282,7 +283,7 @@ public interface WorkOperator {
    * @return false if the target was already paused, or this command ID has paused it before
    * @throws FenceException DUR145 if the provider or contract is unknown, DUR113 if the scope is
    *     unknown, DUR118 if claims in progress do not finish within a minute, DUR102 if the command
-   *     is repeated with another actor or reason, DUR100 in a dry run
+   *     is repeated with another actor or reason
    */
   boolean pause(FlowTarget target, AuditInfo audit);
 
@@ -347,8 +348,7 @@ public interface WorkOperator {
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist or this is a dry
-   *     run
+   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist
    */
   void acknowledgeFailover(int failoverId, AuditInfo audit);
 
@@ -356,14 +356,14 @@ public interface WorkOperator {
    * Declares that a failover lost no commits, and acknowledges it. Jobs that are ambiguous only
    * because of this failover continue. <b>If commits were lost, they can repeat their effects.</b>
    *
-   * <p>Jobs that were suspended by a later attempt or a cancellation must still be resolved. The
-   * command is idempotent. It runs in one transaction that blocks enqueues and claims.
+   * <p>The command is idempotent. It starts with one transaction that blocks enqueues and claims,
+   * and then resolves the jobs that an attempt or a cancellation has suspended as not applied.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
    * @return the number of jobs that are no longer ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist or this is a dry
-   *     run; DUR118 if open transactions block it for one minute
+   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR118 if open
+   *     transactions block it for one minute
    */
   long confirmNoDataLoss(int failoverId, AuditInfo audit);
 
@@ -377,8 +377,8 @@ public interface WorkOperator {
    * @param pause how long to pause, from one second to one hour
    * @return true if no attempt is running; false on timeout or interrupt. Attempts that still run
    *     during the switchover become ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the pause is out of range or this is a dry
-   *     run; DUR118 if open transactions block it for one minute
+   * @throws dev.handofffence.FenceException DUR100 if the pause is out of range; DUR118 if open
+   *     transactions block it for one minute
    */
   boolean prepareSwitchover(Duration pause);
 
@@ -418,8 +418,7 @@ public interface WorkOperator {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
-   *     run
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
    */
   boolean pauseSchedule(String scope, String name, AuditInfo audit);
 
@@ -430,8 +429,7 @@ public interface WorkOperator {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
-   *     run
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
    */
   boolean resumeSchedule(String scope, String name, AuditInfo audit);
 
@@ -443,8 +441,7 @@ public interface WorkOperator {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist; DUR100 in a dry
-   *     run
+   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
    */
   boolean deleteSchedule(String scope, String name, AuditInfo audit);
 }

@@ -12,6 +12,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -167,12 +168,79 @@ class FeatureInteractionTest {
     }
   }
 
-  /** Simulates a failover to a standby that has the job but not its first claim. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void successOfAnOlderEpoch_finishesTheJob(boolean released) {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    store.rotateEpoch();
+    if (released) {
+      releaseAndRecover(payment);
+    }
+    respond.run();
+    if (!released) {
+      assertThat(payment.details().effect()).isEqualTo(Effect.YES);
+      releaseAndRecover(payment);
+    }
+
+    assertThat(payment.work().result()).contains("ch_1");
+    assertThat(payment.sends).hasValue(1);
+    assertThat(payment.conflicts()).isEmpty();
+  }
+
+  @Test
+  void pendingOutcomeOfAnOlderEpoch_keepsItsReference() {
+    Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    store.rotateEpoch();
+    respond.run();
+    releaseAndRecover(payment);
+
+    assertThat(payment.work().reference()).contains("pi_1");
+  }
+
+  private void releaseAndRecover(Payment payment) {
+    payment.operator.releaseAfterRestore(WorkFilter.byId(payment.id), Payment.AUDIT);
+    payment.loseLease();
+  }
+
+  @Test
+  void pendingOutcomeOfALostClaim_replacesAnOlderReference() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.complete("pi_1", Evidence.rejected("declined"));
+    payment.retry();
+    Runnable respond = payment.freeze(Payment.pending("pi_2"));
+    loseClaim();
+    respond.run();
+    assertThat(payment.details().reference()).contains("pi_2");
+    payment.reconciler = (work, token) -> Evidence.applied(work.reference().orElseThrow());
+    payment.timeOut();
+
+    assertThat(payment.work().result()).contains("pi_2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PROVIDER_KEYED, COMPLETED, FAILED", "RECONCILE_BEFORE_RETRY, RECORDED, SUSPENDED"})
+  void rejectionOfALostClaim_endsTheWait(
+      ProviderSafety safety, OutcomeStatus status, WorkState state) {
+    Payment payment = new Payment(store, safety);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    loseClaim();
+    respond.run();
+    payment.complete("other", Evidence.rejected("declined"));
+    assertThat(payment.state()).isEqualTo(WorkState.PENDING);
+
+    assertThat(payment.complete("pi_1", Evidence.rejected("declined"))).isEqualTo(status);
+    assertThat(payment.state()).isEqualTo(state);
+  }
+
+  /** Simulates a failover to a standby that has the job but not its current claim. */
   private void loseClaim() {
     store.database.executeWithoutTriggers(
         """
         WITH handoffs AS (DELETE FROM durable.handoff),
-             permits AS (DELETE FROM durable.permit),
+             permits AS (DELETE FROM durable.permit WHERE state = 'admitted'),
              promoted AS (UPDATE durable.server SET timeline = 0)
         UPDATE durable.dispatch SET state = 'ready', attempt = 0, lease_generation = 0,
             lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL

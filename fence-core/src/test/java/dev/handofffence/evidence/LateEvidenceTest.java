@@ -8,6 +8,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
@@ -90,6 +91,37 @@ class LateEvidenceTest {
     assertThat(payment.details().history())
         .extracting(WorkHistoryEntry::event)
         .endsWith("late_outcome", "conflict", "acknowledge");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, NO, 2", "false, UNKNOWN, 1"})
+  void failedJobWithALatePendingOutcome_isResentOnlyAfterItsRejection(
+      boolean rejected, Effect effect, int sends) {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    payment.loseLease();
+    payment.resolve(Evidence.rejected("not_found"));
+    respond.run();
+    payment.complete(rejected ? "pi_1" : "other", Evidence.rejected("declined"));
+    assertThat(payment.details().effect()).isEqualTo(effect);
+
+    assertThat(payment.retry().changed()).isOne();
+    payment.runDue();
+    assertThat(payment.sends).hasValue(sends);
+    assertThat(payment.details().work().ambiguous()).isEqualTo(!rejected);
+  }
+
+  @Test
+  void lateRejection_doesNotRuleOutALaterAttempt() {
+    Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
+    Runnable respond = payment.freeze(WorkExit.rejected("declined"));
+    payment.loseLease();
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
+    respond.run();
+    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+
+    payment.attempt(key -> WorkExit.rejected("declined"));
+    assertThat(payment.state()).isEqualTo(WorkState.FAILED);
   }
 
   @Test

@@ -52,9 +52,11 @@ final class Merchant {
   volatile Runnable afterCharge = () -> {};
 
   volatile boolean unreachable;
+  boolean reconcilesKeyedJobs;
 
   private final DataSource dispatcher;
   private final List<Charge> ledger = new CopyOnWriteArrayList<>();
+  private final Set<UUID> rememberedKeys = ConcurrentHashMap.newKeySet();
 
   private record Charge(ProviderSafety safety, String order, UUID providerKey) {}
 
@@ -98,6 +100,10 @@ final class Merchant {
         ledger.stream().filter(each -> each.safety == safety && each.order.equals(order)).count();
   }
 
+  void expireKeys() {
+    rememberedKeys.clear();
+  }
+
   String findings() {
     return store.diagnose(Duration.ofHours(1)).toString();
   }
@@ -107,8 +113,8 @@ final class Merchant {
         .dispatcher(dispatcher)
         .register(
             new Charging(IDEMPOTENT),
-            new Charging(PROVIDER_KEYED),
-            new Reconciling(),
+            reconcilesKeyedJobs ? new Reconciling(PROVIDER_KEYED) : new Charging(PROVIDER_KEYED),
+            new Reconciling(RECONCILE_BEFORE_RETRY),
             new Charging(MANUAL_RESOLUTION));
   }
 
@@ -123,7 +129,7 @@ final class Merchant {
   private String charge(Charge charge) {
     boolean isDuplicate =
         (charge.safety == IDEMPOTENT && charges(IDEMPOTENT, charge.order) > 0)
-            || (charge.safety == PROVIDER_KEYED && ledger.contains(charge));
+            || (charge.safety == PROVIDER_KEYED && !rememberedKeys.add(charge.providerKey));
     if (!isDuplicate) {
       ledger.add(charge);
     }
@@ -154,8 +160,8 @@ final class Merchant {
   }
 
   private final class Reconciling extends Charging implements WorkReconciler<String, String> {
-    Reconciling() {
-      super(RECONCILE_BEFORE_RETRY);
+    Reconciling(ProviderSafety safety) {
+      super(safety);
     }
 
     @Override

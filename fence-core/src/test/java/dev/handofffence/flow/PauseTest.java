@@ -169,8 +169,7 @@ class PauseTest {
         .hasMessageContaining("DUR145");
     assertThatThrownBy(() -> flow.operator.pause(FlowTarget.ofScope("none"), AUDIT))
         .hasMessageContaining("DUR113");
-    assertThatThrownBy(() -> flow.operator.dryRun().pause(FlowTarget.ofScope("a"), AUDIT))
-        .hasMessageContaining("dry run");
+
     assertThatThrownBy(() -> new FlowTarget(Optional.of("a"), Optional.of("b"), Optional.empty()))
         .hasMessageContaining("not both");
     assertThatThrownBy(() -> new FlowTarget(Optional.empty(), Optional.empty(), Optional.empty()))

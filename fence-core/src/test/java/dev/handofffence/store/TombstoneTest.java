@@ -3,6 +3,8 @@ package dev.handofffence.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
@@ -12,6 +14,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.OperatorFixture.Stage;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
@@ -33,11 +36,7 @@ class TombstoneTest {
   void purgedJob_keepsItsStateAndCannotRunAgain(Stage at) {
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "a note")).workId();
     fixture.advanceTo(at, Store.SCOPE, id);
-    clock.advance(Duration.ofDays(2));
-    fixture
-        .store
-        .administration()
-        .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
+    purgeAfter(Duration.ofDays(2));
 
     Work<String, String> found = queue.find(CHARGE, "order-1").orElseThrow();
     assertThat(found.state()).hasToString(at.name());
@@ -54,5 +53,38 @@ class TombstoneTest {
     assertThat(fixture.operator().retry(WorkFilter.byId(id), AuditInfo.reason("again")).changed())
         .isZero();
     assertThat(fixture.store.isDispatched(id)).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
+  void contradictingWebhook_isAConflictThatOutlivesTheKeyTtl(Stage state) {
+    UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "a note")).workId();
+    fixture.advanceTo(state, Store.SCOPE, id);
+    purgeAfter(Duration.ofDays(2));
+    Evidence<String> paid = Evidence.applied("receipt");
+    Evidence<String> returned = Evidence.rejected("returned");
+    boolean succeeded = state == Stage.SUCCEEDED;
+
+    assertThat(queue.complete(CHARGE, "order-1", "pi_1", succeeded ? paid : returned))
+        .isEqualTo(OutcomeStatus.DUPLICATE);
+    assertThat(queue.complete(CHARGE, "order-1", "pi_1", succeeded ? returned : paid))
+        .isEqualTo(OutcomeStatus.CONFLICT);
+    purgeAfter(Duration.ofDays(30));
+    WorkConflict conflict = fixture.operator().conflicts().get(0);
+    assertThat(conflict.reference()).contains("pi_1");
+    assertThat(conflict.result()).isEmpty();
+
+    assertThat(fixture.operator().acknowledge(conflict, AuditInfo.reason("corrected"))).isTrue();
+    purgeAfter(Duration.ZERO);
+    assertThat(queue.find(CHARGE, "order-1")).isEmpty();
+    assertThat(fixture.operator().details(conflict.work()).history()).isEmpty();
+  }
+
+  private void purgeAfter(Duration time) {
+    clock.advance(time);
+    fixture
+        .store
+        .administration()
+        .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
   }
 }

@@ -144,7 +144,7 @@ class RunOnceTokenTest {
     return gated;
   }
 
-  /** An outcome from the old epoch can no longer be recorded. */
+  
   @Test
   void token_isCanceledWhenTheEpochWasRotated() throws Exception {
     try (Store rotated = new Store()) {

@@ -141,7 +141,7 @@ class StoppedRunTest {
   }
 
   @Test
-  void epochRotation_dropsTheOutcomeAndStopsTheRun() {
+  void epochRotation_keepsTheJobSuspendedAndStopsTheRun() {
     Worker.Builder worker =
         store.worker(
             contract,

@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.WORK;
 
 import dev.handofffence.Provider;
 import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Results;
@@ -236,7 +237,7 @@ public final class Leases {
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch does not
-   *     match
+   *     match. An accepted request of an older epoch is late instead
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {
@@ -245,10 +246,12 @@ public final class Leases {
             .set(PreambleSql.LOCK_TIMEOUT, Math.max(1, lockTimeout.toMillis()) + "ms");
     SettleSql.OUTCOMES.rows.bind(binds, List.of(outcome));
     Results results = new RoundTrip().add(SETTLE_BLOCKING, binds).executePrepared(runtime);
-    StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
+    StoreRecord actual = StoreSql.store(results.of(StoreSql.READ));
+    StoreIdentity expected = outcome.exit().wasAccepted() ? store.inEpochOf(actual) : store;
+    StoreCheck.require(actual, expected);
     Rows settled = results.of(SettleSql.REPORTED_BLOCKING);
     return settled.isEmpty()
-        ? recordLate(runtime, outcome, binds)
+        ? recordLate(runtime, outcome, StoreSql.bind(binds, expected))
         : NextState.of(settled.single().get(TransitionSql.NEXT));
   }
 

@@ -131,6 +131,9 @@ final class CommandBatch {
     CommandState start = CommandState.of(results, store);
     Evaluation evaluation = new Evaluation(new ArrayList<>(), new EnumMap<>(Problem.class));
     for (LockedWork work : results.of(DecisionSql.LOCKED_WORK).map(DecisionSql::locked)) {
+      if (work.view().isPurged()) {
+        continue;
+      }
       Row before = start.previous().get(command.idFor(work.id()));
       Problem refusal = null;
       if (before == null) {

@@ -2,7 +2,6 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.EPOCH;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
@@ -14,7 +13,6 @@ import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -39,7 +37,6 @@ import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.HistorySql;
-import dev.handofffence.internal.store.ServerSql;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,15 +91,7 @@ final class DecisionSql {
                   .from(OUTCOME)
                   .where(OUTCOME.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
                   .and(OUTCOME.WORK_ID.eq(WORK_STATE.WORK_ID))
-                  .and(
-                      OUTCOME
-                          .KIND
-                          .eq(inline("applied"))
-                          .or(
-                              OUTCOME
-                                  .KIND
-                                  .eq(inline("pending"))
-                                  .and(OUTCOME.RECORDED_AT.gt(WORK_STATE.FINISHED_AT))))));
+                  .and(OUTCOME.KIND.eq(inline("applied")))));
 
   private static final Field<Instant> READ_AT = NOW.as("read_at");
 
@@ -114,8 +103,11 @@ final class DecisionSql {
 
   static final Statement LOCKED_WORK =
       Statement.ofRows(
-          WorkViewSql.ofScope(
-              WORK_STATE.WORK_ID.eq(any(IDS)), HAS_OLD_EPOCH, READ_AT, HAS_LATE_EFFECT));
+          WorkViewSql.ofAnyScope(
+              isTarget(WORK_STATE.WORK_ID, WORK_STATE.SCOPE_KEY),
+              HAS_OLD_EPOCH,
+              READ_AT,
+              HAS_LATE_EFFECT));
 
   static final Script READ = Script.of(LOCKED_WORK);
 
@@ -150,15 +142,14 @@ final class DecisionSql {
     Table<?> last =
         select(
                 max(PERMIT.LEASE_GENERATION).as(PERMIT.LEASE_GENERATION),
-                max(PERMIT.ATTEMPT).as(PERMIT.ATTEMPT),
-                max(PERMIT.EPOCH_NO).as(PERMIT.EPOCH_NO))
+                max(PERMIT.ATTEMPT).as(PERMIT.ATTEMPT))
             .from(PERMIT)
             .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
             .asTable("last");
     Field<Integer> generation = column(last, PERMIT.LEASE_GENERATION);
     Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
-    Field<Integer> epoch = column(last, PERMIT.EPOCH_NO);
+
     return Statement.of(
         insertInto(
                 DISPATCH,
@@ -181,7 +172,7 @@ final class DecisionSql {
                         WORK.SCOPE_KEY,
                         WORK.WORK_ID,
                         WORK.CONTRACT_KEY,
-                        EPOCH.EPOCH_NO,
+                        CommandPreambleSql.ACTIVE_EPOCH,
                         WORK.REVISION,
                         coalesce(generation, inline(0)).plus(inline(1)),
                         coalesce(attempt, inline(0)),
@@ -191,17 +182,10 @@ final class DecisionSql {
                         inline(DispatchState.suspended),
                         inline(SuspendReason.ambiguous_outcome),
                         CONTRACT.NOTIFY_ON_COMPLETION,
-                        // A restore may have lost a later attempt. The permit's epoch is checked
-                        // too, because the restored server's clock may be behind.
-                        field(
-                            WORK.FINISHED_AT
-                                .lt(greatest(EPOCH.ACTIVATED_AT, ServerSql.LAST_DATA_LOSS))
-                                .or(coalesce(epoch, EPOCH.EPOCH_NO).lt(EPOCH.EPOCH_NO))))
+                        field(FinalStateSql.MAY_HIDE_EFFECT))
                     .from(WORK)
                     .join(CONTRACT)
                     .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
-                    .join(EPOCH)
-                    .on(EPOCH.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
                     .crossJoin(lateral(last))
                     .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }

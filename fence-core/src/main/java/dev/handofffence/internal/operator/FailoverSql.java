@@ -1,16 +1,19 @@
 package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.JOBS_AMBIGUOUS_ONLY_BY;
 import static org.jooq.impl.DSL.function;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.WorkRevision;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
@@ -43,6 +46,17 @@ final class FailoverSql {
 
   static final Statement CONFIRM_NO_DATA_LOSS = Statement.ofRows(select(CLEARED));
 
+  static final Statement AMBIGUOUS =
+      Statement.ofRows(
+          select(
+                  JOBS_AMBIGUOUS_ONLY_BY.SCOPE_ID,
+                  JOBS_AMBIGUOUS_ONLY_BY.WORK_ID,
+                  JOBS_AMBIGUOUS_ONLY_BY.REVISION)
+              .from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
+
+  static final Statement COUNT_AMBIGUOUS =
+      Statement.ofRows(select(CommandSql.CHANGED).from(JOBS_AMBIGUOUS_ONLY_BY.call(ID)));
+
   static final Statement PREPARE_SWITCHOVER =
       Statement.of(
           select(
@@ -52,4 +66,11 @@ final class FailoverSql {
                   Times.ofMicros(PAUSE))));
 
   private FailoverSql() {}
+
+  static WorkRevision job(Row row) {
+    return new WorkRevision(
+        row.get(JOBS_AMBIGUOUS_ONLY_BY.SCOPE_ID),
+        row.get(JOBS_AMBIGUOUS_ONLY_BY.WORK_ID),
+        row.get(JOBS_AMBIGUOUS_ONLY_BY.REVISION));
+  }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.operator;
 
 import static dev.handofffence.generated.Tables.FAILOVER;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -12,6 +13,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,16 +22,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import javax.sql.DataSource;
 
 /** Lists and acknowledges failovers, and prepares switchovers. */
 final class Failovers {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private final DataSource dataSource;
+  private final OperatorContext context;
 
-  Failovers(DataSource dataSource) {
-    this.dataSource = dataSource;
+  Failovers(OperatorContext context) {
+    this.context = context;
   }
 
   private record Snapshot(
@@ -44,26 +45,37 @@ final class Failovers {
       implements FailoverView {}
 
   List<FailoverView> list() {
-    return AutocommitConnection.withAnyIsolation(
-            dataSource,
-            "Listing failovers",
-            connection -> RoundTrip.query(connection, FailoverSql.LIST))
-        .map(Failovers::view);
+    return context.query(FailoverSql.LIST, new Binds()).map(Failovers::view);
   }
 
   void acknowledge(int id, AuditInfo audit) {
-    execute(FailoverSql.ACKNOWLEDGE, bindExisting(id, audit));
+    Binds binds = bindExisting(id, audit);
+    if (!context.dryRun()) {
+      execute(FailoverSql.ACKNOWLEDGE, binds);
+    }
   }
 
   long confirmNoDataLoss(int id, AuditInfo audit) {
-    return execute(FailoverSql.CONFIRM_NO_DATA_LOSS, bindExisting(id, audit))
-        .of(FailoverSql.CONFIRM_NO_DATA_LOSS)
-        .single()
-        .get(FailoverSql.CLEARED);
+    Binds binds = bindExisting(id, audit);
+    if (context.dryRun()) { // takes no lock, unlike the command
+      return context.query(FailoverSql.COUNT_AMBIGUOUS, binds).single().get(CommandSql.CHANGED);
+    }
+    long cleared =
+        execute(FailoverSql.CONFIRM_NO_DATA_LOSS, binds)
+            .of(FailoverSql.CONFIRM_NO_DATA_LOSS)
+            .single()
+            .get(FailoverSql.CLEARED);
+    WorkFilter suspended =
+        WorkFilter.exactly(context.query(FailoverSql.AMBIGUOUS, binds).map(FailoverSql::job));
+    return cleared
+        + new WorkCommands(context).resolve(suspended, Evidence.notApplied(), audit).changed();
   }
 
   boolean prepareSwitchover(Duration pause, BooleanSupplier isDrained) {
     Arguments.between("pause", pause, Duration.ofSeconds(1), Duration.ofHours(1));
+    if (context.dryRun()) {
+      return isDrained.getAsBoolean();
+    }
     execute(
         FailoverSql.PREPARE_SWITCHOVER,
         new Binds().set(FailoverSql.PAUSE, TimeUnit.MICROSECONDS.convert(pause)));
@@ -93,7 +105,9 @@ final class Failovers {
     return LockTimeouts.translate(
         () ->
             AutocommitConnection.with(
-                dataSource, "A failover command", connection -> roundTrip.send(connection, null)));
+                context.dataSource(),
+                "A failover command",
+                connection -> roundTrip.send(connection, null)));
   }
 
   private static FailoverView view(Row row) {

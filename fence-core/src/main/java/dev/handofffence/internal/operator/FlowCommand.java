@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -23,14 +22,14 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import javax.sql.DataSource;
 
 /**
  * Pauses, resumes or limits a target in one audited, idempotent transaction.
  *
  * @param audit must have an actor and a command ID
  */
-record FlowCommand(DataSource operator, StoreIdentity store, FlowTarget target, AuditInfo audit) {
+record FlowCommand(
+    OperatorContext context, StoreIdentity store, FlowTarget target, AuditInfo audit) {
 
   private static final long LOCK_TIMEOUT_MICROS = TimeUnit.MINUTES.toMicros(1);
 
@@ -74,17 +73,12 @@ record FlowCommand(DataSource operator, StoreIdentity store, FlowTarget target, 
             .set(StoreSql.LOCK_TIMEOUT, LOCK_TIMEOUT_MICROS);
     CommandSql.TARGETS.bind(
         binds, List.of(new CommandSql.Target(command.idFor(subject), CommandPreambleSql.NO_WORK)));
-    return LockTimeouts.translate(
-        () ->
-            OwnTransaction.run(
-                operator,
-                "A flow control command",
-                transaction -> {
-                  Row previous = lock(transaction, binds).previous().get(command.idFor(subject));
-                  return previous == null
-                      ? apply(transaction, change, binds)
-                      : replay(command, previous);
-                }));
+    return context.transaction(
+        "A flow control command",
+        transaction -> {
+          Row previous = lock(transaction, binds).previous().get(command.idFor(subject));
+          return previous == null ? apply(transaction, change, binds) : replay(command, previous);
+        });
   }
 
   private CommandState lock(Connection transaction, Binds binds) throws SQLException {

@@ -1,6 +1,8 @@
 package dev.handofffence.internal.operator;
 
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -11,7 +13,6 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeView;
@@ -54,10 +55,20 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
         connection -> connection.getMetaData().getUserName());
   }
 
-  void rejectDryRun(String method) {
-    if (dryRun) {
-      throw Arguments.invalid(method + "() does not support dry runs");
-    }
+  /** Runs a command's transaction. A dry run rolls it back. */
+  <T> T transaction(String operation, SqlFunction<T> command) {
+    return LockTimeouts.translate(
+        () ->
+            OwnTransaction.run(
+                dataSource,
+                operation,
+                connection -> {
+                  T result = command.apply(connection);
+                  if (dryRun) {
+                    connection.rollback();
+                  }
+                  return result;
+                }));
   }
 
   List<ScopeView> allScopes() {

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.WORK;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.PayloadCodec;
@@ -14,7 +16,9 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkConflict;
@@ -71,11 +75,15 @@ public final class OutcomeRecorder {
 
   /** Calls {@link Leases#finishOne}, and records the outcome as evidence if the claim is stale. */
   public static NextState finish(
-      Leases leases, Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
+      Leases leases,
+      Connection runtime,
+      AttemptOutcome outcome,
+      UUID providerKey,
+      Duration lockTimeout)
       throws SQLException {
     NextState next = leases.finishOne(runtime, outcome, lockTimeout);
     if (next == NextState.LATE && outcome.exit().wasAccepted()) {
-      recordLate(runtime, leases.store(), outcome, lockTimeout);
+      recordLate(runtime, leases.store(), outcome, providerKey, lockTimeout);
     }
     return next;
   }
@@ -85,7 +93,11 @@ public final class OutcomeRecorder {
    * connection. Idempotent.
    */
   private static void recordLate(
-      Connection runtime, StoreIdentity store, AttemptOutcome late, Duration lockTimeout)
+      Connection runtime,
+      StoreIdentity store,
+      AttemptOutcome late,
+      UUID providerKey,
+      Duration lockTimeout)
       throws SQLException {
     OutcomeRecorder recorder = new OutcomeRecorder(store, late.claim().scope(), Outcome.of(late));
     UUID work = late.claim().workId();
@@ -95,10 +107,29 @@ public final class OutcomeRecorder {
             .add(
                 OutcomeSql.SET_LOCK_TIMEOUT,
                 new Binds().set(OutcomeSql.LOCK_TIMEOUT, lockTimeout.toMillis() + "ms"));
-    if (OwnTransaction.run(runtime, tx -> recorder.record(tx, begin, work))
+    if (OwnTransaction.run(runtime, tx -> recorder.recordOrForward(tx, begin, work, providerKey))
         == OutcomeStatus.NOT_FOUND) {
-      LOG.error("The provider accepted the request of job {}, but the job no longer exists", work);
+      LOG.error(
+          "The provider accepted the request of job {} with provider key {}, but the job no longer exists",
+          work,
+          providerKey);
     }
+  }
+
+  /** If a failover has lost the job, its client may have enqueued it again under another ID. */
+  private OutcomeStatus recordOrForward(
+      Connection transaction, RoundTrip begin, UUID work, UUID providerKey) throws SQLException {
+    OutcomeStatus status = record(transaction, begin, work);
+    if (status != OutcomeStatus.NOT_FOUND) {
+      return status;
+    }
+    Binds binds = CommandPreambleSql.scope(scope).set(OutcomeSql.PROVIDER_KEY, providerKey);
+    Rows repeated =
+        new RoundTrip()
+            .add(Script.of(OutcomeSql.REPEATED_JOB), binds)
+            .send(transaction, null)
+            .of(OutcomeSql.REPEATED_JOB);
+    return repeated.isEmpty() ? status : record(transaction, repeated.get(0).get(WORK.WORK_ID));
   }
 
   /** Records the outcome in a new transaction. */
@@ -130,15 +161,17 @@ public final class OutcomeRecorder {
             .add(DecisionSql.READ, binds)
             .add(OutcomeSql.READ, binds)
             .send(transaction, null);
-    CommandState.of(read, store); // checks the store and epoch
+    StoreIdentity expected =
+        outcome.claim() == null ? store : store.inEpochOf(StoreSql.store(read.of(StoreSql.READ)));
+    CommandState.of(read, expected); // checks the store and epoch
     LockedWork work =
         read.of(DecisionSql.LOCKED_WORK).optional().map(DecisionSql::locked).orElse(null);
-    if (work == null || work.view().isPurged()) {
+    if (work == null) {
       return OutcomeStatus.NOT_FOUND;
     }
     Rows earlier = read.of(OutcomeSql.OUTCOMES);
     OutcomeRules rules = new OutcomeRules(outcome, work, read.of(OutcomeSql.PERMITS), earlier);
-    if (rules.isRepeated()) {
+    if (rules.isRepeated() || (work.view().isPurged() && rules.conflict() == null)) {
       return OutcomeStatus.DUPLICATE;
     }
     bind(binds.set(OutcomeSql.ENTRY, earlier.size() + 1), work, rules);
@@ -168,7 +201,9 @@ public final class OutcomeRecorder {
 
   private byte @Nullable [] result(LockedWork work) {
     KnownResult result = outcome.result();
-    if (result == null || work.resultFormat().equals(PayloadCodecs.NONE)) {
+    if (result == null
+        || work.view().isPurged()
+        || work.resultFormat().equals(PayloadCodecs.NONE)) {
       return null;
     } else if (!result.isCompatible(work.resultFormat())) {
       throw Arguments.invalid("the result must have the job's format " + work.resultFormat());

@@ -13,9 +13,12 @@ import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.operator.WorkConflict;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -172,7 +175,28 @@ final class OutcomeRules {
     boolean coversAll =
         permits(PermitState.unresolved)
             .allMatch(permit -> names(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
+    if (coversAll && rejectsOperationOfLostPermit()) {
+      // Without a provider key, other lost attempts remain possible. A timeout of zero ends the
+      // wait.
+      return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
+    }
     return namedIs(PermitState.unresolved) && coversAll ? Decision.FAILED : null;
+  }
+
+  /** Whether the rejection concerns the only open operation, and no permit has its reference. */
+  private boolean rejectsOperationOfLostPermit() {
+    Set<String> open = references(Outcome.Kind.PENDING);
+    open.removeAll(references(Outcome.Kind.REJECTED));
+    return named.isEmpty()
+        && work.awaitsOutcome()
+        && open.size() == 1
+        && open.contains(outcome.reference());
+  }
+
+  private Set<String> references(Outcome.Kind kind) {
+    return earlier(kind)
+        .map(row -> row.get(OUTCOME.REFERENCE))
+        .collect(Collectors.toCollection(HashSet::new));
   }
 
   private boolean isOtherOperation(Row permit) {
@@ -184,7 +208,7 @@ final class OutcomeRules {
   OutcomeStatus status() {
     if (conflict() != null) {
       return OutcomeStatus.CONFLICT;
-    } else if (decision() != null) {
+    } else if (decision() != null && decision() != Decision.ACCEPTED) {
       return OutcomeStatus.COMPLETED;
     }
     boolean isKnown = rejection().isPresent() ? work.isFailedOrCanceled() : hasEffect();

@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
@@ -19,6 +20,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.PermitResolutionSql;
 import dev.handofffence.internal.dispatch.TransitionSql;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -31,6 +33,7 @@ import org.jooq.impl.SQLDataType;
 /** Reads and writes the evidence of one job. The caller holds its work and dispatch locks. */
 final class OutcomeSql {
 
+  static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
   static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
   static final Param<Integer> GENERATION = param("generation", SQLDataType.INTEGER);
   static final Param<String> KIND = param("outcome_kind", SQLDataType.CLOB);
@@ -74,6 +77,14 @@ final class OutcomeSql {
               .from(OUTCOME)
               .where(isJob(OUTCOME.SCOPE_KEY, OUTCOME.WORK_ID))
               .orderBy(OUTCOME.ENTRY));
+
+  /** IS TRUE keeps the planner from scanning the scope. */
+  static final Statement REPEATED_JOB =
+      Statement.ofRows(
+          select(WORK.WORK_ID)
+              .from(WORK)
+              .where(WORK.PROVIDER_KEY.eq(PROVIDER_KEY))
+              .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(SCOPE_KEY))));
 
   static final Script READ = Script.of(PERMITS, OUTCOMES);
 
@@ -153,6 +164,7 @@ final class OutcomeSql {
         PermitResolutionSql.resolve(state, SessionSettings.clock())
             .set(PERMIT.REFERENCE, coalesce(PERMIT.REFERENCE, REFERENCE_OR_NULL))
             .where(isJob(PERMIT.SCOPE_KEY, PERMIT.WORK_ID))
-            .and(PERMIT.LEASE_GENERATION.eq(GENERATION)));
+            .and(PERMIT.LEASE_GENERATION.eq(GENERATION))
+            .and(PERMIT.STATE.ne(inline(PermitState.admitted))));
   }
 }

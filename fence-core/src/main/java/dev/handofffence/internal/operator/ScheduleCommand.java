@@ -2,7 +2,6 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -14,11 +13,10 @@ import dev.handofffence.operator.AuditInfo;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
-import javax.sql.DataSource;
 
 /** Pauses, resumes or deletes a schedule in one audited, idempotent transaction. */
 record ScheduleCommand(
-    DataSource operator, StoreIdentity store, String scope, String name, AuditInfo audit) {
+    OperatorContext context, StoreIdentity store, String scope, String name, AuditInfo audit) {
   ScheduleCommand {
     Identifiers.check("scope", scope);
     Identifiers.check("name", name);
@@ -40,20 +38,17 @@ record ScheduleCommand(
             .add(CommandSql.BEGIN, binds)
             .add(Script.of(ScheduleAdminSql.LOCK), binds)
             .add(CommandSql.READ, binds);
-    return LockTimeouts.translate(
-        () ->
-            OwnTransaction.run(
-                operator,
-                "A schedule command",
-                transaction -> {
-                  Results locked = lock.send(transaction, null);
-                  Row previous = CommandState.of(locked, store).previous().get(id);
-                  if (previous != null) {
-                    return FlowCommand.replay(command, previous);
-                  } else if (locked.of(ScheduleAdminSql.LOCK).isEmpty()) {
-                    throw new FenceException(Problem.SCHEDULE_NOT_FOUND);
-                  }
-                  return FlowCommand.apply(transaction, change, binds);
-                }));
+    return context.transaction(
+        "A schedule command",
+        transaction -> {
+          Results locked = lock.send(transaction, null);
+          Row previous = CommandState.of(locked, store).previous().get(id);
+          if (previous != null) {
+            return FlowCommand.replay(command, previous);
+          } else if (locked.of(ScheduleAdminSql.LOCK).isEmpty()) {
+            throw new FenceException(Problem.SCHEDULE_NOT_FOUND);
+          }
+          return FlowCommand.apply(transaction, change, binds);
+        });
   }
 }

@@ -26,23 +26,17 @@ record Schedules(OperatorContext context) {
   }
 
   boolean pause(String scope, String name, AuditInfo audit) {
-    context.rejectDryRun("pauseSchedule");
-    return new ScheduleCommand(
-            context.dataSource(), context.store(), scope, name, context.complete(audit))
+    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
         .run(CommandKind.PAUSE_SCHEDULE, ScheduleAdminSql.PAUSE);
   }
 
   boolean resume(String scope, String name, AuditInfo audit) {
-    context.rejectDryRun("resumeSchedule");
-    return new ScheduleCommand(
-            context.dataSource(), context.store(), scope, name, context.complete(audit))
+    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
         .run(CommandKind.RESUME_SCHEDULE, ScheduleAdminSql.RESUME);
   }
 
   boolean delete(String scope, String name, AuditInfo audit) {
-    context.rejectDryRun("deleteSchedule");
-    return new ScheduleCommand(
-            context.dataSource(), context.store(), scope, name, context.complete(audit))
+    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
         .run(CommandKind.DELETE_SCHEDULE, ScheduleAdminSql.DELETE);
   }
 }

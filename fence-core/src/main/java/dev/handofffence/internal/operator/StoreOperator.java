@@ -169,27 +169,26 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public boolean pause(FlowTarget target, AuditInfo audit) {
-    return flow("pause", target, audit).pause();
+    return flow(target, audit).pause();
   }
 
   @Override
   public boolean resume(FlowTarget target, AuditInfo audit) {
-    return flow("resume", target, audit).resume();
+    return flow(target, audit).resume();
   }
 
   @Override
   public void overrideLimit(FlowTarget target, Limit limit, AuditInfo audit) {
-    flow("overrideLimit", target, audit).overrideLimit(limit);
+    flow(target, audit).overrideLimit(limit);
   }
 
   @Override
   public boolean resetLimit(FlowTarget target, AuditInfo audit) {
-    return flow("resetLimit", target, audit).resetLimit();
+    return flow(target, audit).resetLimit();
   }
 
-  private FlowCommand flow(String method, FlowTarget target, AuditInfo audit) {
-    context.rejectDryRun(method);
-    return new FlowCommand(context.dataSource(), context.store(), target, context.complete(audit));
+  private FlowCommand flow(FlowTarget target, AuditInfo audit) {
+    return new FlowCommand(context, context.store(), target, context.complete(audit));
   }
 
   @Override
@@ -241,26 +240,23 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public void acknowledgeFailover(int failoverId, AuditInfo audit) {
-    context.rejectDryRun("acknowledgeFailover");
     failoverAdmin().acknowledge(failoverId, context.complete(audit));
   }
 
   @Override
   public long confirmNoDataLoss(int failoverId, AuditInfo audit) {
-    context.rejectDryRun("confirmNoDataLoss");
     return failoverAdmin().confirmNoDataLoss(failoverId, context.complete(audit));
   }
 
   @Override
   public boolean prepareSwitchover(Duration pause) {
-    context.rejectDryRun("prepareSwitchover");
     return failoverAdmin()
         .prepareSwitchover(pause, () -> list(WorkFilter.byState(WorkState.LEASED), 1).isEmpty());
   }
 
   private Failovers failoverAdmin() {
     context.store();
-    return new Failovers(context.dataSource());
+    return new Failovers(context);
   }
 
   @Override

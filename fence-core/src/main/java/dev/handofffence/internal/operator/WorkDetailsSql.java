@@ -1,8 +1,10 @@
 package dev.handofffence.internal.operator;
 
+import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static org.jooq.impl.DSL.coalesce;
@@ -20,6 +22,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
@@ -103,7 +106,19 @@ final class WorkDetailsSql {
               List.of(OUTCOME.RECORDED_AT),
               List.of(OUTCOME.KIND, OUTCOME.REFERENCE)));
 
-  static final Script READ = Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY, OUTCOMES);
+  private static final Field<Boolean> MAY_HIDE_EFFECT =
+      field(FinalStateSql.MAY_HIDE_EFFECT).as("may_hide_effect");
+
+  private static final Statement JOB =
+      Statement.ofRows(
+          select(MAY_HIDE_EFFECT, LookupSql.REFERENCE)
+              .from(WORK)
+              .join(CONTRACT)
+              .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+              .where(OutcomeSql.isJob(WORK.SCOPE_KEY, WORK.WORK_ID)));
+
+  static final Script READ =
+      Script.of(CommandPreambleSql.PREAMBLE, PERMITS, HISTORY, OUTCOMES, JOB);
 
   private WorkDetailsSql() {}
 
@@ -116,19 +131,17 @@ final class WorkDetailsSql {
         work,
         oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
-        effect(work, results.of(OUTCOMES)),
+        effect(work, results),
         Stream.concat(
-                results.of(PERMITS).stream().map(row -> row.get(PERMIT.REFERENCE)),
+                results.of(JOB).stream().map(row -> row.get(LookupSql.REFERENCE)),
                 results.of(OUTCOMES).stream().map(row -> row.get(OUTCOME.REFERENCE)))
             .filter(Objects::nonNull)
             .findFirst());
   }
 
-  /**
-   * Derives the effect from both the state and the outcomes, because a late outcome does not change
-   * the state of a finished job.
-   */
-  private static Effect effect(WorkView work, Rows outcomes) {
+  /** Derives the effect from both the state and the outcomes, because a late outcome does not change the state of a finished job. */
+  private static Effect effect(WorkView work, Results results) {
+    Rows outcomes = results.of(OUTCOMES);
     if (work.state() == WorkState.SUCCEEDED) {
       return hasOutcome(outcomes, "rejected", work.changedAt()) ? Effect.UNKNOWN : Effect.YES;
     } else if (hasOutcome(outcomes, "applied", Instant.MIN)) {
@@ -136,7 +149,7 @@ final class WorkDetailsSql {
     }
     boolean isOpen =
         work.state().isTerminal()
-            ? hasOutcome(outcomes, "pending", work.changedAt())
+            ? results.of(JOB).stream().anyMatch(row -> row.get(MAY_HIDE_EFFECT))
             : work.ambiguous() || work.leaseExpiresAt().isPresent();
     return isOpen ? Effect.UNKNOWN : Effect.NO;
   }

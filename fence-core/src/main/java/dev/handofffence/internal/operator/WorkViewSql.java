@@ -96,16 +96,7 @@ final class WorkViewSql {
 
   private WorkViewSql() {}
 
-  /** Selects jobs of the bound scope that are not purged, with optional extra columns. */
-  static SelectConditionStep<Record> ofScope(Condition condition, Field<?>... more) {
-    return ofAnyScope(
-        WORK_STATE
-            .SCOPE_KEY
-            .eq(CommandPreambleSql.SCOPE_KEY)
-            .andNot(WORK_STATE.PURGED)
-            .and(condition),
-        more);
-  }
+  
 
   /** Selects jobs of all visible scopes, with optional extra columns. */
   static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... more) {

@@ -9,6 +9,7 @@ import static dev.handofffence.generated.Tables.WORK_STATE;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
@@ -72,18 +73,15 @@ public final class LookupSql {
   public static final Field<String> REFERENCE =
       coalesce(
               field(
-                  ofPermits(PERMIT.REFERENCE)
-                      .and(PERMIT.REFERENCE.isNotNull())
-                      .orderBy(PERMIT.LEASE_GENERATION.desc())
-                      .limit(inline(1))),
-              field(
                   select(OUTCOME.REFERENCE)
                       .from(OUTCOME)
                       .where(OUTCOME.SCOPE_KEY.eq(WORK.SCOPE_KEY))
                       .and(OUTCOME.WORK_ID.eq(WORK.WORK_ID))
                       .and(OUTCOME.KIND.eq(inline("pending")))
+                      .and(lastReference(supersedesOutcome()).isNull())
                       .orderBy(OUTCOME.ENTRY.desc())
-                      .limit(inline(1))))
+                      .limit(inline(1))),
+              lastReference(noCondition()))
           .as("reference");
 
   private static final Statement FIND =
@@ -113,6 +111,23 @@ public final class LookupSql {
                       SEQSCAN, SessionSettings.ownSetting(CALLERS_SEQSCAN)))));
 
   private LookupSql() {}
+
+  private static Field<String> lastReference(Condition permits) {
+    return field(
+        ofPermits(PERMIT.REFERENCE)
+            .and(PERMIT.REFERENCE.isNotNull())
+            .and(permits)
+            .orderBy(PERMIT.LEASE_GENERATION.desc())
+            .limit(inline(1)));
+  }
+
+  private static Condition supersedesOutcome() {
+    return PERMIT
+        .STATE
+        .eq(inline(PermitState.applied))
+        .or(PERMIT.SETTLED_AT.gt(OUTCOME.RECORDED_AT))
+        .or(OUTCOME.LEASE_GENERATION.between(inline(1), PERMIT.LEASE_GENERATION));
+  }
 
   /**
    * Finds the job id by key. While a scope is small, all indexes that start with the scope cost the

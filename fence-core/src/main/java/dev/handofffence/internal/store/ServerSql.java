@@ -12,7 +12,6 @@ import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import java.time.Instant;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
@@ -29,10 +28,6 @@ public final class ServerSql {
   public static final Condition ALLOWS_CLAIMS =
       notExists(
           selectOne().from(SERVER).where(SERVER.SWITCHOVER_UNTIL.gt(SessionSettings.clock())));
-
-  /** The detection time of the last failover that may have lost commits, or null. */
-  public static final Field<Instant> LAST_DATA_LOSS =
-      field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER).where(FAILOVER.LOSSLESS.isFalse()));
 
   static final Field<Integer> UNACKNOWLEDGED =
       field(

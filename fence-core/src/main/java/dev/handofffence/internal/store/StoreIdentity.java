@@ -1,7 +1,9 @@
 package dev.handofffence.internal.store;
 
+import dev.handofffence.generated.tables.records.StoreRecord;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store and epoch that a runtime expects.
@@ -14,6 +16,11 @@ public record StoreIdentity(UUID storeId, UUID epoch) {
   public StoreIdentity {
     Objects.requireNonNull(storeId, "storeId");
     Objects.requireNonNull(epoch, "epoch");
+  }
+
+  /** Returns the identity for recording evidence, which workers of any epoch may do. */
+  public StoreIdentity inEpochOf(@Nullable StoreRecord store) {
+    return store == null ? this : of(storeId, store.getActiveEpoch());
   }
 
   public static StoreIdentity of(UUID storeId, UUID epoch) {

@@ -87,6 +87,7 @@ final class Heartbeat {
             config.workerId(),
             config.name(),
             config.contracts().names(),
+            config.contracts().reconciled().stream().map(Registrations.Key::name).toList(),
             config.heartbeatInterval(),
             config.heartbeatInterval().multipliedBy(TTL_IN_HEARTBEATS));
     this.config = config;

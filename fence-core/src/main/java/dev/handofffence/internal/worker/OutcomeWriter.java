@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.AttemptOutcome;
 import dev.handofffence.internal.dispatch.Leases;
 import dev.handofffence.internal.dispatch.NextState;
@@ -193,10 +194,13 @@ final class OutcomeWriter {
       onRecorded(
           attempt,
           connection.inOneRoundTrip(
-              c -> OutcomeRecorder.finish(leases, c, attempt.outcome(), LOCK_TIMEOUT)));
+              c ->
+                  OutcomeRecorder.finish(
+                      leases, c, attempt.outcome(), attempt.work().providerKey(), LOCK_TIMEOUT)));
       retries.remove(retry);
-    } catch (UnusableStoreException e) { // this worker can no longer record any outcome
-      drop(HealthIssue.of(e), any -> true);
+    } catch (UnusableStoreException e) {
+      boolean keepsEvidence = e.problem() == Problem.EPOCH_MISMATCH;
+      drop(HealthIssue.of(e), each -> !keepsEvidence || !each.outcome().exit().wasAccepted());
       throw e;
     } catch (SQLException | RuntimeException | Error e) {
       FailureKind kind = FailureKind.of(e);

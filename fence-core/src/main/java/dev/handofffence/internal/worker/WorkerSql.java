@@ -45,6 +45,8 @@ final class WorkerSql {
   private static final Param<UUID> EPOCH = param("epoch", SQLDataType.UUID);
   private static final Param<Boolean> IDLE = param("idle", SQLDataType.BOOLEAN);
   private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.VARCHAR.array());
+  private static final Param<String[]> RECONCILERS =
+      param("reconcilers", SQLDataType.VARCHAR.array());
   private static final Param<Long> INTERVAL = param("interval_micros", SQLDataType.BIGINT);
   private static final Param<Long> TTL = param("ttl_micros", SQLDataType.BIGINT);
 
@@ -81,7 +83,12 @@ final class WorkerSql {
    * @param ttl how long after a heartbeat the worker counts as alive
    */
   record Identity(
-      UUID workerId, String displayName, List<String> contracts, Duration interval, Duration ttl) {}
+      UUID workerId,
+      String displayName,
+      List<String> contracts,
+      List<String> reconcilers,
+      Duration interval,
+      Duration ttl) {}
 
   /**
    * The result of a heartbeat.
@@ -151,6 +158,7 @@ final class WorkerSql {
         .set(WORKER_ID, self.workerId())
         .set(DISPLAY_NAME, self.displayName())
         .set(CONTRACTS, self.contracts().toArray(String[]::new))
+        .set(RECONCILERS, self.reconcilers().toArray(String[]::new))
         .set(INTERVAL, self.interval().toNanos() / 1_000)
         .set(TTL, self.ttl().toNanos() / 1_000);
   }
@@ -164,6 +172,7 @@ final class WorkerSql {
                 WORKER.DISPLAY_NAME,
                 WORKER.EPOCH,
                 WORKER.CONTRACTS,
+                WORKER.RECONCILERS,
                 WORKER.HEARTBEAT_INTERVAL,
                 WORKER.IDLE_UNTIL)
             .select(
@@ -172,6 +181,7 @@ final class WorkerSql {
                         DISPLAY_NAME,
                         EPOCH,
                         CONTRACTS,
+                        RECONCILERS,
                         Times.ofMicros(INTERVAL),
                         when(IDLE, Times.plusMicros(NOW, TTL)).otherwise(NEVER))
                     .from(STORE)

@@ -205,7 +205,7 @@ class LateOutcomeTest {
   }
 
   @Test
-  void outcomeAfterRotation_failsWithEpochMismatch() throws SQLException {
+  void outcomeWithoutEffectAfterRotation_failsWithEpochMismatch() throws SQLException {
     try (Store rotated = new Store();
         SteppedWorker old = new SteppedWorker(rotated)) {
       UUID work = rotated.write(Store.definition(ProviderSafety.IDEMPOTENT));
@@ -214,7 +214,7 @@ class LateOutcomeTest {
       String before = rotated.snapshotOf(work);
 
       assertThat(old.finish(claim, Exit.SUCCEEDED)).isNull();
-      assertThatThrownBy(() -> old.finishOne(claim, Exit.SUCCEEDED))
+      assertThatThrownBy(() -> old.finishOne(claim, Exit.RETRY))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));

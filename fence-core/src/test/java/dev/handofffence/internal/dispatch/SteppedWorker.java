@@ -87,7 +87,8 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   NextState finishOne(Claim claim, Exit exit) throws SQLException {
-    return OutcomeRecorder.finish(leases, connection, outcome(claim, exit), TIMEOUT);
+    return OutcomeRecorder.finish(
+        leases, connection, outcome(claim, exit), UUID.randomUUID(), TIMEOUT);
   }
 
   /** Records an outcome on another thread, where it may block. */

@@ -149,7 +149,11 @@ final class Library implements AutoCloseable {
       case REPORT_LATE -> {
         return text(
             OutcomeRecorder.finish(
-                leases, runtime, report(work, t.lastPermit(), Exit.RETRY), TIMEOUT));
+                leases,
+                runtime,
+                report(work, t.lastPermit(), Exit.RETRY),
+                UUID.randomUUID(),
+                TIMEOUT));
       }
       case COMPLETE -> {
         String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
@@ -243,7 +247,10 @@ final class Library implements AutoCloseable {
   /** Records the outcome, individually if the batch skips it. */
   private String end(AttemptOutcome report) throws SQLException {
     NextState next = leases.finish(runtime, List.of(report), List.of(), List.of()).get(0);
-    return text(next == null ? OutcomeRecorder.finish(leases, runtime, report, TIMEOUT) : next);
+    return text(
+        next == null
+            ? OutcomeRecorder.finish(leases, runtime, report, UUID.randomUUID(), TIMEOUT)
+            : next);
   }
 
   private CommandResult decide(Action act, Subject work, Tables t) {

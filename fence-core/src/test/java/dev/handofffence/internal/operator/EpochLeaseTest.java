@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.internal.dispatch.NextState;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -59,13 +60,7 @@ class EpochLeaseTest {
     assertChangedOne(release(false));
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
-      assertThatThrownBy(
-              () ->
-                  before.finishOne(
-                      connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5)))
-          .isInstanceOfSatisfying(
-              UnusableStoreException.class,
-              e -> assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
+      assertThat(before.finishOne(connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5))).isEqualTo(NextState.LATE);
     }
     assertThat(fixture.store.state(work)).isEqualTo("leased");
   }

@@ -59,7 +59,7 @@ final class LeaseFixture extends OperatorFixture {
             : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
     try (Connection connection = store.database.runtime().getConnection()) {
       return OutcomeRecorder.finish(
-          new Leases(store.identity(), worker), connection, outcome, TIMEOUT);
+          new Leases(store.identity(), worker), connection, outcome, UUID.randomUUID(), TIMEOUT);
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

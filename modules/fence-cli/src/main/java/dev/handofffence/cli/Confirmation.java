@@ -1,5 +1,9 @@
 package dev.handofffence.cli;
 
+import java.util.function.BiFunction;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import java.io.Console;
 import picocli.CommandLine.Option;
 
@@ -13,6 +17,21 @@ final class Confirmation {
       names = {"-y", "--yes"},
       description = "Skips the confirmation prompt. Required without a terminal.")
   boolean skipsPrompt;
+
+/** Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code. */
+int execute(StoreCommand command, WorkOperator operator, WorkFilter filter, BiFunction<WorkOperator, WorkFilter, CommandResult> change) {if (isDryRun) {
+      return Output.printResult(command, change.apply(operator.dryRun(), filter), true);
+    } else if (skipsPrompt || filter.namesJobs()) {
+      return Output.printResult(command, change.apply(operator, filter), false);
+    }
+    CommandResult dryRun = change.apply(operator.dryRun(), filter);
+    Output.printCounts(command.err(), dryRun);
+    if (dryRun.changed() > 0
+        && !confirm(command, "Change these %,d jobs?".formatted(dryRun.changed()))) {
+      return Exit.USAGE;
+    }
+    CommandResult result = change.apply(operator, WorkFilter.exactly(dryRun.preview().jobs()));
+    return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);}
 
   /** Prompts on the terminal. Without one, the answer is no. */
   @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17

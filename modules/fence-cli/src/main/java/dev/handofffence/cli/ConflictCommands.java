@@ -57,20 +57,20 @@ final class ConflictCommands {
       name = "acknowledge",
       description = "Closes a conflict. The job's state does not change.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Acknowledge extends StoreCommand {
+  static final class Acknowledge extends PreviewableCommand {
     @Parameters(paramLabel = "ID", description = "The ID from `fence conflicts list`.")
     private String id;
 
     @Mixin private AuditOptions audit;
 
     @Override
-    public Integer call() {
+    int execute() {
       WorkOperator operator = operator();
       Optional<WorkConflict> conflict =
           operator.conflicts().stream().filter(each -> id(each).equals(id)).findAny();
       boolean changed =
           conflict.isPresent() && operator.acknowledge(conflict.get(), audit.toAuditInfo());
-      return Output.printResult(this, CommandResult.of(changed ? 1 : 0, Map.of()), false);
+      return Output.printResult(this, CommandResult.of(changed ? 1 : 0, Map.of()), isDryRun);
     }
   }
 }

@@ -65,8 +65,7 @@ final class EpochCommands {
 
     @Mixin private AuditOptions audit;
 
-    @Option(names = "--dry-run", description = "Reports the result without changing anything.")
-    private boolean isDryRun;
+    @Mixin private Confirmation confirmation;
 
     static final class RestoreChoice {
       @Option(
@@ -84,13 +83,7 @@ final class EpochCommands {
 
     @Override
     public Integer call() {
-      var operator = isDryRun ? operator().dryRun() : operator();
-      return Output.printResult(
-          this,
-          choice.isRestored
-              ? operator.releaseAfterRestore(WorkFilter.all(), audit.toAuditInfo())
-              : operator.releaseAfterRotation(WorkFilter.all(), audit.toAuditInfo()),
-          isDryRun);
+      return confirmation.execute(this, operator(), WorkFilter.all(), (operator, jobs) -> choice.isRestored ? operator.releaseAfterRestore(jobs, audit.toAuditInfo()) : operator.releaseAfterRotation(jobs, audit.toAuditInfo()));
     }
   }
 }

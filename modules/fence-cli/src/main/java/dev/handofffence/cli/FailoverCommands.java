@@ -52,14 +52,14 @@ final class FailoverCommands {
       name = "acknowledge",
       description = "Clears the alert for a failover. Ambiguous jobs stay ambiguous.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Acknowledge extends StoreCommand {
+  static final class Acknowledge extends PreviewableCommand {
     @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
     private int id;
 
     @Mixin private AuditOptions audit;
 
     @Override
-    public Integer call() {
+    int execute() {
       operator().acknowledgeFailover(id, audit.toAuditInfo());
       Rows.of("acknowledged").add(id).printOne(out(), asJson);
       return Exit.OK;
@@ -73,14 +73,14 @@ final class FailoverCommands {
         "If commits were lost, these jobs can repeat their effects."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class NoDataLoss extends StoreCommand {
+  static final class NoDataLoss extends PreviewableCommand {
     @Parameters(paramLabel = "ID", description = "The ID shown by fence failover list.")
     private int id;
 
     @Mixin private AuditOptions audit;
 
     @Override
-    public Integer call() {
+    int execute() {
       Rows.of("changed")
           .add(operator().confirmNoDataLoss(id, audit.toAuditInfo()))
           .printOne(out(), asJson);
@@ -95,7 +95,7 @@ final class FailoverCommands {
         "The pause cannot be shortened. Fails if attempts still run after half of it."
       })
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  static final class Prepare extends StoreCommand {
+  static final class Prepare extends PreviewableCommand {
     @Option(
         names = "--pause",
         required = true,
@@ -105,7 +105,7 @@ final class FailoverCommands {
     private Duration pause;
 
     @Override
-    public Integer call() {
+    int execute() {
       boolean drained = operator().prepareSwitchover(pause);
       Rows.of("drained").add(drained).printOne(out(), asJson);
       return drained ? Exit.OK : Exit.FAILED;

@@ -37,7 +37,8 @@ abstract class FilteredCommand extends StoreCommand {
     WorkOperator operator = operator().onProgress(this::report);
     WorkFilter filter = filters.filter(operator);
     try {
-      return confirmAndExecute(operator, filter, audit.toAuditInfo());
+      AuditInfo info = audit.toAuditInfo();
+return confirmation.execute(this, operator, filter, (target, jobs) -> execute(target, jobs, info));
     } catch (FenceException e) {
       if (e.problem() != Problem.SEVERAL_JOBS_MATCH) {
         throw e;
@@ -48,21 +49,7 @@ abstract class FilteredCommand extends StoreCommand {
     }
   }
 
-  private int confirmAndExecute(WorkOperator operator, WorkFilter filter, AuditInfo info) {
-    if (confirmation.isDryRun) {
-      return Output.printResult(this, execute(operator.dryRun(), filter, info), true);
-    } else if (confirmation.skipsPrompt || filter.namesJobs()) {
-      return Output.printResult(this, execute(operator, filter, info), false);
-    }
-    CommandResult dryRun = execute(operator.dryRun(), filter, info);
-    Output.printCounts(err(), dryRun);
-    if (dryRun.changed() > 0
-        && !confirmation.confirm(this, "Change these %,d jobs?".formatted(dryRun.changed()))) {
-      return Exit.USAGE;
-    }
-    CommandResult result = execute(operator, WorkFilter.exactly(dryRun.preview().jobs()), info);
-    return Output.printResult(this, result.plus(CommandResult.of(0, dryRun.refused())), false);
-  }
+  
 
   private void report(CommandResult progress) {
     if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {

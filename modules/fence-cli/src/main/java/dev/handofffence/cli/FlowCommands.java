@@ -84,7 +84,7 @@ final class FlowCommands {
   }
 
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  abstract static class Change extends StoreCommand {
+  abstract static class Change extends PreviewableCommand {
 
     @Option(names = "--provider", paramLabel = "NAME", description = "The jobs of this provider.")
     private @Nullable String provider;
@@ -101,7 +101,7 @@ final class FlowCommands {
     abstract boolean apply(FlowTarget target, AuditInfo info);
 
     @Override
-    public final Integer call() {
+    final int execute() {
       FlowTarget target =
           parsed(
               () ->

@@ -69,7 +69,7 @@ final class ScheduleCommands {
   }
 
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  abstract static class Change extends StoreCommand {
+  abstract static class Change extends PreviewableCommand {
     @Parameters(paramLabel = "NAME", description = "The schedule's name.")
     String name;
 
@@ -84,7 +84,7 @@ final class ScheduleCommands {
     abstract boolean apply(AuditInfo info);
 
     @Override
-    public final Integer call() {
+    final int execute() {
       Rows.of("schedule", "changed").add(name, apply(audit.toAuditInfo())).printOne(out(), asJson);
       return Exit.OK;
     }

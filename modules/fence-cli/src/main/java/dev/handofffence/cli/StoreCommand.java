@@ -34,7 +34,7 @@ abstract class StoreCommand implements Callable<Integer> {
     return spec.commandLine().getErr();
   }
 
-  final WorkOperator operator() {
+  WorkOperator operator() {
     return WorkOperator.of(database.dataSource());
   }
 

@@ -153,7 +153,7 @@ final class WorkCommands {
           waiting.map(FlowCommands::reason),
           work.revision(),
           details.effect() != Effect.NO && work.status() == WorkStatus.FAILED
-              ? "an outcome arrived after the job had failed; run: fence conflicts list"
+              ? "the job may have had an effect; see fence conflicts list and fence failover list"
               : Output.next(work),
           asJson ? history : null);
       fields.printOne(out(), asJson);

@@ -50,7 +50,7 @@ final class WorkerCommands {
 
   /** The base class of commands that select workers by ID or name. */
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
-  abstract static class Request extends StoreCommand {
+  abstract static class Request extends PreviewableCommand {
 
     @Parameters(paramLabel = "WORKER", description = "The worker's ID or name.")
     private String worker;
@@ -58,7 +58,7 @@ final class WorkerCommands {
     abstract boolean send(UUID id);
 
     @Override
-    public final Integer call() {
+    final int execute() {
       List<WorkerView> running =
           operator().workers().stream()
               .filter(known -> known.stoppedAt().isEmpty())
@@ -72,7 +72,7 @@ final class WorkerCommands {
         err().println("No running worker has this ID or name. See fence workers list.");
         return Exit.NO_MATCH;
       }
-      out().println("The request takes effect at the worker's next heartbeat.");
+      if (!isDryRun) { out().println("The request takes effect at the worker's next heartbeat."); }
       return Exit.OK;
     }
   }

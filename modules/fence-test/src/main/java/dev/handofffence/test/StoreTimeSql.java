@@ -112,7 +112,10 @@ final class StoreTimeSql {
         "update durable.server set switchover_until = switchover_until - ? * interval '1 microsecond'",
         micros);
     tx.execute(
-        "update durable.failover set detected_at = detected_at - ? * interval '1 microsecond'",
+        """
+        update durable.failover set lost_after = lost_after - passed, detected_at = detected_at - passed
+        from (select ? * interval '1 microsecond') as time (passed)
+        """,
         micros);
     tx.execute(
         "update durable.completion_event set due_at = due_at - ? * interval '1 microsecond'",

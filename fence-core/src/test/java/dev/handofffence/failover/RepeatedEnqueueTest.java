@@ -1,0 +1,243 @@
+package dev.handofffence.failover;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static dev.handofffence.failover.Merchant.AUDIT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.Effect;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A failover loses a job together with its attempt, and the client repeats the request. */
+class RepeatedEnqueueTest {
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final DatabaseClock clock = DatabaseClock.stop(database);
+  private final Merchant merchant =
+      new Merchant(
+          database.owner(), database.runtime(), database.dispatcher(), database.operator());
+  private final WorkOperator operator = merchant.operator;
+
+  /** Polling uses the real time, so the simulated time must stay behind it. */
+  @BeforeEach
+  void startInThePast() {
+    clock.advance(Duration.ofDays(-100));
+    database.execute("UPDATE durable.store SET created_at = clock_timestamp()");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void repeatedJob_isNotSentAfterTheLostKeyExpires(boolean detectedByAWorker) {
+    chargeAndLose(Duration.ofHours(5));
+    if (detectedByAWorker) {
+      merchant.run();
+    }
+    enqueueKeyed("order", Duration.ZERO);
+    clock.advance(Duration.ofHours(20));
+    merchant.expireKeys();
+    merchant.run();
+
+    assertThat(merchant.charges("order")).containsOnly(1);
+    assertThat(keyed("order").state()).isEqualTo(SUSPENDED);
+  }
+
+  @Test
+void jobThatIsLostTwice_keepsTheWindowOfItsFirstSend() {
+chargeAndLose(Duration.ofHours(5));
+sendHeartbeat();
+enqueueKeyed("order", Duration.ZERO);
+var firstWindow = keyed("order").repeatUntil();
+clock.advance(Duration.ofHours(2));
+loseAllJobs();
+enqueueKeyed("order", Duration.ZERO);
+
+assertThat(keyed("order").repeatUntil()).isEqualTo(firstWindow);
+}
+
+@Test
+  void repeatedJobThatIsDeniedOrCanceled_hasAnUnknownEffect() {
+    merchant.enqueue("canceled");
+    chargeAndLose(Duration.ofSeconds(1));
+    merchant.run();
+    denyAndCancel();
+
+    for (String order : List.of("order", "canceled")) {
+      assertThat(merchant.states(order)).startsWith(SUSPENDED, SUSPENDED, SUSPENDED);
+      assertThat(effects(order)).containsOnly(Effect.UNKNOWN);
+    }
+  }
+
+  @Test
+  void noDataLoss_finishesDeniedAndCanceledJobs() {
+    failOver();
+    merchant.run();
+    denyAndCancel();
+    assertThat(operator.dryRun().confirmNoDataLoss(1, AUDIT)).isEqualTo(6);
+    assertThat(operator.failovers().get(0).lossless()).isFalse();
+    assertThat(operator.confirmNoDataLoss(1, AUDIT)).isEqualTo(6);
+    merchant.run();
+
+    assertThat(merchant.states("order")).containsOnly(FAILED);
+    assertThat(merchant.states("canceled")).containsOnly(CANCELED);
+    assertThat(effects("order")).containsOnly(Effect.NO);
+  }
+
+  @Test
+  void oldBackupWithAReconciler_chargesRepeatedAndNewOrdersOnce() {
+    merchant.reconcilesKeyedJobs = true;
+    sendHeartbeat();
+    chargeAndLose(Duration.ofDays(3));
+    merchant.expireKeys();
+    merchant.run();
+    enqueueKeyed("order", Duration.ZERO);
+    enqueueKeyed("new", Duration.ZERO);
+    for (int i = 0; i < 3; i++) {
+      merchant.run();
+      clock.advance(Duration.ofMinutes(10));
+    }
+
+    assertThat(merchant.charges("order")).containsOnly(1);
+    assertThat(operator.list(WorkFilter.byState(SUCCEEDED), 10)).hasSize(2);
+  }
+
+  @Test
+  void oldBackupWithoutAReconciler_doesNotSuspendNewJobs() {
+    sendHeartbeat();
+    chargeAndLose(Duration.ofDays(3));
+    merchant.run();
+    enqueueKeyed("new", Duration.ZERO);
+    clock.advance(Duration.ofHours(11));
+    merchant.run();
+
+    assertThat(keyed("new").state()).isEqualTo(SUCCEEDED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false, 1", "true, false, 12", "true, true, 1"})
+  void replayPeriod_endsEvenWithoutAnAcknowledgment(
+      boolean reconciler, boolean acknowledged, int hours) {
+    merchant.reconcilesKeyedJobs = reconciler;
+    sendHeartbeat();
+    failOver();
+    merchant.run();
+    if (acknowledged) {
+      operator.acknowledgeFailover(1, AUDIT);
+    }
+    clock.advance(Duration.ofHours(hours).minusSeconds(1));
+    enqueueKeyed("during", Duration.ZERO);
+    clock.advance(Duration.ofSeconds(1));
+    enqueueKeyed("after", Duration.ZERO);
+
+    assertThat(keyed("during").ambiguous()).isTrue();
+    assertThat(keyed("after").ambiguous()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void delayedJob_isAmbiguousOnlyIfItFitsIntoTheLossInterval(boolean heartbeat) {
+    clock.advance(Duration.ofDays(30));
+    if (heartbeat) {
+      sendHeartbeat();
+    } else {
+      merchant.enqueue("replicated");
+      merchant.run();
+    }
+    clock.advance(Duration.ofMinutes(10));
+    failOver();
+    enqueueKeyed("short", Duration.ofMinutes(9));
+    enqueueKeyed("long", Duration.ofMinutes(11));
+
+    assertThat(keyed("short").ambiguous()).isTrue();
+    assertThat(keyed("long").ambiguous()).isFalse();
+  }
+
+  @Test
+  void lateSuccessOfTheLostJob_finishesTheRepeatedJob() {
+    enqueueKeyed("order", Duration.ZERO);
+    merchant.afterCharge =
+        () -> {
+          loseAllJobs();
+          enqueueKeyed("order", Duration.ofDays(365));
+        };
+    merchant.run();
+
+    assertThat(keyed("order").state()).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void jobThatFailedBeforeTheFailover_hasAnUnknownEffect() {
+    denyAndCancel();
+    clock.advance(Duration.ofHours(2));
+    failOver();
+    merchant.run();
+    assertThat(effects("order")).containsOnly(Effect.UNKNOWN);
+
+    operator.confirmNoDataLoss(1, AUDIT);
+    assertThat(effects("order")).containsOnly(Effect.NO);
+  }
+
+  private void chargeAndLose(Duration lag) {
+    merchant.enqueue("order");
+    merchant.run();
+    clock.advance(lag);
+    loseAllJobs();
+  }
+
+  private void loseAllJobs() {
+    for (String table : List.of("dispatch", "handoff", "permit", "work")) {
+      database.execute("DELETE FROM durable." + table);
+    }
+    failOver();
+  }
+
+  private void failOver() {
+    database.execute("UPDATE durable.server SET timeline = 0");
+  }
+
+  private void denyAndCancel() {
+    merchant.enqueue("canceled");
+    merchant.cancel("canceled");
+    merchant.denied.add("order");
+    merchant.enqueue("order");
+    merchant.run();
+  }
+
+  private void sendHeartbeat() {
+    Worker worker = merchant.worker().start();
+    try (worker) {
+      await().atMost(Merchant.TIMEOUT).until(() -> !operator.workers().isEmpty());
+    }
+  }
+
+  private void enqueueKeyed(String order, Duration delay) {
+    merchant.queue.enqueueAndCommit(
+        Merchant.contract(PROVIDER_KEYED).request(order, "10 EUR").delay(delay));
+  }
+
+  private WorkView keyed(String order) {
+    return operator.list(WorkFilter.byKey(order).withContract(PROVIDER_KEYED.name()), 1).get(0);
+  }
+
+  private List<Effect> effects(String order) {
+    return operator.list(WorkFilter.byKey(order), 10).stream()
+        .map(job -> operator.details(job).effect())
+        .toList();
+  }
+}
