@@ -59,19 +59,19 @@ class RepeatedEnqueueTest {
   }
 
   @Test
-void jobThatIsLostTwice_keepsTheWindowOfItsFirstSend() {
-chargeAndLose(Duration.ofHours(5));
-sendHeartbeat();
-enqueueKeyed("order", Duration.ZERO);
-var firstWindow = keyed("order").repeatUntil();
-clock.advance(Duration.ofHours(2));
-loseAllJobs();
-enqueueKeyed("order", Duration.ZERO);
+  void jobThatIsLostTwice_keepsTheWindowOfItsFirstSend() {
+    chargeAndLose(Duration.ofHours(5));
+    sendHeartbeat();
+    enqueueKeyed("order", Duration.ZERO);
+    var firstWindow = keyed("order").repeatUntil();
+    clock.advance(Duration.ofHours(2));
+    loseAllJobs();
+    enqueueKeyed("order", Duration.ZERO);
 
-assertThat(keyed("order").repeatUntil()).isEqualTo(firstWindow);
-}
+    assertThat(keyed("order").repeatUntil()).isEqualTo(firstWindow);
+  }
 
-@Test
+  @Test
   void repeatedJobThatIsDeniedOrCanceled_hasAnUnknownEffect() {
     merchant.enqueue("canceled");
     chargeAndLose(Duration.ofSeconds(1));

@@ -73,7 +73,11 @@ class DryRunTest {
   }
 
   private void assertVoidPreview(Consumer<WorkOperator> command) {
-    assertPreview(each -> { command.accept(each); return true; });
+    assertPreview(
+        each -> {
+          command.accept(each);
+          return true;
+        });
   }
 
   private void assertPreview(Function<WorkOperator, Object> command) {

@@ -144,7 +144,6 @@ class RunOnceTokenTest {
     return gated;
   }
 
-  
   @Test
   void token_isCanceledWhenTheEpochWasRotated() throws Exception {
     try (Store rotated = new Store()) {

@@ -34,6 +34,18 @@ public final class OwnTransaction {
     }
   }
 
+  /** Runs statements and always rolls them back. */
+  public static <T> T dryRun(DataSource source, String operation, SqlFunction<T> statements) {
+    return run(
+        source,
+        operation,
+        connection -> {
+          T result = statements.apply(connection);
+          connection.rollback();
+          return result;
+        });
+  }
+
   private static void rollBack(Connection connection, Throwable failure) {
     try {
       connection.rollback();

@@ -59,16 +59,9 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
   <T> T transaction(String operation, SqlFunction<T> command) {
     return LockTimeouts.translate(
         () ->
-            OwnTransaction.run(
-                dataSource,
-                operation,
-                connection -> {
-                  T result = command.apply(connection);
-                  if (dryRun) {
-                    connection.rollback();
-                  }
-                  return result;
-                }));
+            dryRun
+                ? OwnTransaction.dryRun(dataSource, operation, command)
+                : OwnTransaction.run(dataSource, operation, command));
   }
 
   List<ScopeView> allScopes() {

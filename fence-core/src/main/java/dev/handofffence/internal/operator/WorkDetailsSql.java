@@ -139,7 +139,10 @@ final class WorkDetailsSql {
             .findFirst());
   }
 
-  /** Derives the effect from both the state and the outcomes, because a late outcome does not change the state of a finished job. */
+  /**
+   * Derives the effect from both the state and the outcomes, because a late outcome does not change
+   * the state of a finished job.
+   */
   private static Effect effect(WorkView work, Results results) {
     Rows outcomes = results.of(OUTCOMES);
     if (work.state() == WorkState.SUCCEEDED) {

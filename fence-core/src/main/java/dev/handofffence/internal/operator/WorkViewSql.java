@@ -96,8 +96,6 @@ final class WorkViewSql {
 
   private WorkViewSql() {}
 
-  
-
   /** Selects jobs of all visible scopes, with optional extra columns. */
   static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... more) {
     return select(COLUMNS)

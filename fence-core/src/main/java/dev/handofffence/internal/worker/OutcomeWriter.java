@@ -10,8 +10,12 @@ import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.operator.OutcomeRecorder;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.ErrorSql;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.thread.Threads;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -191,12 +195,7 @@ final class OutcomeWriter {
   private void send(Retry retry) throws SQLException {
     Attempt attempt = retry.attempt;
     try {
-      onRecorded(
-          attempt,
-          connection.inOneRoundTrip(
-              c ->
-                  OutcomeRecorder.finish(
-                      leases, c, attempt.outcome(), attempt.work().providerKey(), LOCK_TIMEOUT)));
+      onRecorded(attempt, connection.inOneRoundTrip(c -> recordOne(c, attempt)));
       retries.remove(retry);
     } catch (UnusableStoreException e) {
       boolean keepsEvidence = e.problem() == Problem.EPOCH_MISMATCH;
@@ -215,6 +214,18 @@ final class OutcomeWriter {
         throw e;
       }
     }
+  }
+
+  private NextState recordOne(Connection runtime, Attempt attempt) throws SQLException {
+    NextState next =
+        OutcomeRecorder.finish(
+            leases, runtime, attempt.outcome(), attempt.work().providerKey(), LOCK_TIMEOUT);
+    if (next
+        == NextState.LATE) { // evidence is accepted after a rotation, which must still stop the run
+      StoreCheck.problem(StoreSql.store(RoundTrip.query(runtime, StoreSql.READ)), leases.store())
+          .ifPresent(attempt.engine().stats()::stopped);
+    }
+    return next;
   }
 
   private void scheduleRetry(Retry retry, boolean wasRejected) {

@@ -1,18 +1,15 @@
 package dev.handofffence.internal.operator;
 
-import dev.handofffence.internal.dispatch.NextState;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.dispatch.Leases;
+import dev.handofffence.internal.dispatch.NextState;
 import dev.handofffence.internal.dispatch.Outcomes;
-import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture.Stage;
 import dev.handofffence.operator.WorkFilter;
@@ -60,7 +57,8 @@ class EpochLeaseTest {
     assertChangedOne(release(false));
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
-      assertThat(before.finishOne(connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5))).isEqualTo(NextState.LATE);
+      assertThat(before.finishOne(connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5)))
+          .isEqualTo(NextState.LATE);
     }
     assertThat(fixture.store.state(work)).isEqualTo("leased");
   }

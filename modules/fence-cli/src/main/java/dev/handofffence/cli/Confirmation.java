@@ -1,10 +1,10 @@
 package dev.handofffence.cli;
 
-import java.util.function.BiFunction;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.Console;
+import java.util.function.BiFunction;
 import picocli.CommandLine.Option;
 
 /** The options and the prompt of commands that preview their effect. */
@@ -18,8 +18,15 @@ final class Confirmation {
       description = "Skips the confirmation prompt. Required without a terminal.")
   boolean skipsPrompt;
 
-/** Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code. */
-int execute(StoreCommand command, WorkOperator operator, WorkFilter filter, BiFunction<WorkOperator, WorkFilter, CommandResult> change) {if (isDryRun) {
+  /**
+   * Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code.
+   */
+  int execute(
+      StoreCommand command,
+      WorkOperator operator,
+      WorkFilter filter,
+      BiFunction<WorkOperator, WorkFilter, CommandResult> change) {
+    if (isDryRun) {
       return Output.printResult(command, change.apply(operator.dryRun(), filter), true);
     } else if (skipsPrompt || filter.namesJobs()) {
       return Output.printResult(command, change.apply(operator, filter), false);
@@ -31,7 +38,8 @@ int execute(StoreCommand command, WorkOperator operator, WorkFilter filter, BiFu
       return Exit.USAGE;
     }
     CommandResult result = change.apply(operator, WorkFilter.exactly(dryRun.preview().jobs()));
-    return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);}
+    return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);
+  }
 
   /** Prompts on the terminal. Without one, the answer is no. */
   @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17

@@ -83,7 +83,14 @@ final class EpochCommands {
 
     @Override
     public Integer call() {
-      return confirmation.execute(this, operator(), WorkFilter.all(), (operator, jobs) -> choice.isRestored ? operator.releaseAfterRestore(jobs, audit.toAuditInfo()) : operator.releaseAfterRotation(jobs, audit.toAuditInfo()));
+      return confirmation.execute(
+          this,
+          operator(),
+          WorkFilter.all(),
+          (operator, jobs) ->
+              choice.isRestored
+                  ? operator.releaseAfterRestore(jobs, audit.toAuditInfo())
+                  : operator.releaseAfterRotation(jobs, audit.toAuditInfo()));
     }
   }
 }

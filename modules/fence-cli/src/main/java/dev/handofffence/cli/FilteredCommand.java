@@ -38,7 +38,8 @@ abstract class FilteredCommand extends StoreCommand {
     WorkFilter filter = filters.filter(operator);
     try {
       AuditInfo info = audit.toAuditInfo();
-return confirmation.execute(this, operator, filter, (target, jobs) -> execute(target, jobs, info));
+      return confirmation.execute(
+          this, operator, filter, (target, jobs) -> execute(target, jobs, info));
     } catch (FenceException e) {
       if (e.problem() != Problem.SEVERAL_JOBS_MATCH) {
         throw e;
@@ -48,8 +49,6 @@ return confirmation.execute(this, operator, filter, (target, jobs) -> execute(ta
       return Exit.USAGE;
     }
   }
-
-  
 
   private void report(CommandResult progress) {
     if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {

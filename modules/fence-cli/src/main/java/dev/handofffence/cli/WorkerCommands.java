@@ -72,7 +72,9 @@ final class WorkerCommands {
         err().println("No running worker has this ID or name. See fence workers list.");
         return Exit.NO_MATCH;
       }
-      if (!isDryRun) { out().println("The request takes effect at the worker's next heartbeat."); }
+      if (!isDryRun) {
+        out().println("The request takes effect at the worker's next heartbeat.");
+      }
       return Exit.OK;
     }
   }

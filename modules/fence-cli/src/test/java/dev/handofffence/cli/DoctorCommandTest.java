@@ -142,10 +142,15 @@ class DoctorCommandTest {
         .satisfies(
             finding -> assertThat(finding.get("fix").asText()).contains("fence epoch release"));
 
-    assertThat(SHELL.fence("flow", "pause", "--contract", "mail", "--reason", "restored", "--dry-run").err()).contains("Dry run");
-assertThat(SHELL.fence("flow", "status").out()).contains("Nothing is paused");
-assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored").err()).contains("mail", "Not confirmed");
-assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored", "--yes").out())
+    assertThat(
+            SHELL
+                .fence("flow", "pause", "--contract", "mail", "--reason", "restored", "--dry-run")
+                .err())
+        .contains("Dry run");
+    assertThat(SHELL.fence("flow", "status").out()).contains("Nothing is paused");
+    assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored").err())
+        .contains("mail", "Not confirmed");
+    assertThat(SHELL.fence("epoch", "release", "--restored", "--reason", "restored", "--yes").out())
         .startsWith("1 changed");
     assertThat(findings()).isEmpty();
   }
