@@ -309,29 +309,6 @@ COMMENT ON COLUMN durable.completion_event.attempts IS 'The number of claims. Ea
 -- The predicate is always true. It keeps lookups by key from using this index when the table has no statistics.
 CREATE INDEX completion_event_due_idx ON durable.completion_event (contract_key, scope_key, due_at) WHERE attempts >= 0;
 
--- Deletes an event and the job's earlier events, unless the job is locked or has changed since the worker read it. The lock
--- prevents concurrent and out-of-order callbacks. As a function, it keeps its planner settings out of the callback.
-CREATE FUNCTION durable.delete_completion_event(event_scope bigint, event_work uuid, event_revision integer, work_version text)
-    RETURNS boolean
-    LANGUAGE plpgsql
-    SET search_path = pg_catalog, pg_temp
-    SET enable_seqscan = off
-    SET enable_bitmapscan = off
-    SET plan_cache_mode = force_generic_plan
-AS
-$$
-BEGIN
-    PERFORM FROM durable.work w
-    WHERE w.scope_key = event_scope AND w.work_id = event_work AND concat(w.final_state, w.revision) = work_version
-        FOR NO KEY UPDATE SKIP LOCKED;
-    IF FOUND THEN
-        DELETE FROM durable.completion_event e
-        WHERE e.scope_key = event_scope AND e.work_id = event_work AND e.revision <= event_revision;
-    END IF;
-    RETURN FOUND;
-END
-$$;
-
 CREATE TABLE durable.attempt_error
 (
     recorded_at     timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),

@@ -34,7 +34,6 @@ FROM (VALUES
           ('runtime', 'conflict', 'INSERT', NULL),
           ('runtime', 'contract', 'INSERT', NULL),
           ('runtime', 'contract', 'SELECT', NULL),
-          ('runtime', 'delete_completion_event', 'EXECUTE', NULL),
           ('runtime', 'dispatch', 'DELETE', NULL),
           ('runtime', 'dispatch', 'INSERT', NULL),
           ('runtime', 'dispatch', 'SELECT', NULL),

@@ -14,8 +14,9 @@ import org.jooq.TransactionalCallable;
 public interface TransactionRunner {
 
   /**
-   * Runs the body in a new READ COMMITTED transaction, commits and releases the connection. Rolls
-   * back if the body throws.
+   * Runs the body in a new transaction, commits and releases the connection. Rolls back if the body
+   * throws. The body sets the isolation level to READ COMMITTED, which fails if the runner has
+   * already executed a query at another level.
    *
    * @param <T> the body's result type
    * @param body the code to run

@@ -9,4 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param hasScope whether the store matches and contains the scope; rows are locked only then
  * @param refusal the first failed row check, or null
  */
-record EntryState(HandoffSession session, boolean hasScope, @Nullable RowRefusal refusal) {}
+record EntryState(
+    HandoffSession session,
+    boolean hasScope,
+    @Nullable RowRefusal refusal,
+    boolean hasUnboundedTimeout) {}

@@ -197,16 +197,12 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
           return holder.returned.approved;
         };
     InvocationFence fence = attempt.invocation.ownFence();
-    return attempt.transactions instanceof OwnTransactions own
-        ? own.withAnyIsolation(
-            tx ->
-                requirePrepared(
-                    fence.executeIn(TransactionOwner.LIBRARY, tx, callback, attempt.cancellation)))
-        : attempt.transactions.inNewTransaction(
-            tx ->
-                requirePrepared(
-                    fence.executeIn(
-                        TransactionOwner.FRAMEWORK, tx, callback, attempt.cancellation)));
+    TransactionOwner owner =
+        attempt.transactions instanceof OwnTransactions
+            ? TransactionOwner.LIBRARY
+            : TransactionOwner.FRAMEWORK;
+    return attempt.transactions.inNewTransaction(
+        tx -> requirePrepared(fence.executeIn(owner, tx, callback, attempt.cancellation)));
   }
 
   @SuppressWarnings("NullAway") // the value is null only if T is Void

@@ -43,7 +43,7 @@ final class HandoffCall<X extends Exception> {
       return OperationResult.failure(refusal.problem());
     }
     EntryState entryState = entry.orElseThrow();
-    call.warn(entryState.session());
+    call.warn(entryState);
     HandoffExit exit = new HandoffExit(call, entryState.session());
     boolean prepared = runCallback(exit);
     Optional<Problem> lateRefusal = exit.decide(prepared);

@@ -26,13 +26,13 @@ record HandoffContext(
   }
 
   /** Logs warnings about unsafe session settings. */
-  void warn(HandoffSession session) {
+  void warn(EntryState entry) {
     FenceWarnings warnings = invocation.settings().warnings();
 
-    if (session.hasUnboundedTimeout()) {
+    if (entry.hasUnboundedTimeout()) {
       warnings.report(FenceWarnings.Warning.UNBOUNDED_TIMEOUT);
     }
-    if (callCount.exceeds(session.transactionId())) {
+    if (callCount.exceeds(entry.session().transactionId())) {
       warnings.report(FenceWarnings.Warning.MANY_CALLS);
     }
   }

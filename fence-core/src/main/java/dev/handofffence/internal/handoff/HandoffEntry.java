@@ -16,8 +16,11 @@ import org.jooq.exception.DataAccessException;
  */
 final class HandoffEntry {
 
-  /** SQLSTATEs of a failed isolation check (division by zero) and of a read-only standby. */
-  private static final Set<String> UNUSABLE_TRANSACTION = Set.of("22012", "25006");
+  /**
+   * SQLSTATEs of a failed isolation check (division by zero), an isolation level that can no longer
+   * be changed, and a read-only transaction.
+   */
+  private static final Set<String> UNUSABLE_TRANSACTION = Set.of("22012", "25001", "25006");
 
   /** SQLSTATEs of a database whose schema was never migrated. */
   private static final Set<String> UNDEFINED_TABLE_OR_SCHEMA = Set.of("42P01", "3F000");

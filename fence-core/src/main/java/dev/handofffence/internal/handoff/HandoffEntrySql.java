@@ -5,6 +5,7 @@ import static dev.handofffence.internal.handoff.HandoffSessionSql.MARKER_SETTING
 import static dev.handofffence.internal.handoff.HandoffSessionSql.require;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static dev.handofffence.internal.sql.SessionSettings.setting;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
@@ -13,14 +14,17 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.SQLException;
+import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -41,57 +45,66 @@ final class HandoffEntrySql {
           .eq(inline("read committed"))
           .and(HandoffSessionSql.READ_ONLY.eq(inline("off")));
 
+  private static final List<Field<String>> SET_SCOPE_AND_CLEAR_MARKER =
+      List.of(
+          setLocally(StoreSql.SCOPES, SCOPES).as("work_scopes"),
+          setLocally(MARKER_SETTING, inline("")).as("no_marker"));
+
   /** Fails with SQLSTATE 22012, before locking, if the transaction mode is unsupported. */
-  private static final Statement READ_SESSION_AND_LOCK_EPOCH =
+  private static final Statement CHECK_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
           select(HandoffSessionSql.COLUMNS)
               .select(
+                  HandoffTimeoutsSql.ANY_UNBOUNDED,
                   require(when(IS_READ_COMMITTED_READ_WRITE, StoreSql.EPOCH_LOCK).isNotNull())
-                      .as("epoch_lock"),
-                  setLocally(StoreSql.SCOPES, SCOPES).as("work_scopes"),
-                  setLocally(MARKER_SETTING, inline("")).as("no_marker")));
+                      .as("epoch_lock"))
+              .select(SET_SCOPE_AND_CLEAR_MARKER));
+
+  private static final Statement SET_TIMEOUTS_AND_LOCK_EPOCH =
+      Statement.ofRows(
+          select(HandoffSessionSql.COLUMNS)
+              .select(HandoffTimeoutsSql.SET)
+              .select(field(StoreSql.EPOCH_LOCK.isNotNull()).as("epoch_lock"))
+              .select(SET_SCOPE_AND_CLEAR_MARKER));
 
   private static final Statement LOCK_SCOPE_OF_OUR_STORE =
       Statement.of(
           select(
                   HandoffRowsSql.SCOPE_LOCK,
                   setLocally(MARKER_SETTING, STORE.EPOCH_NO.cast(SQLDataType.VARCHAR)))
+              .select(IndexScans.FORCE)
               .from(STORE)
               .where(StoreSql.IS_USABLE));
 
   private static final Field<String> MARK_CALLBACK = setLocally(MARKER_SETTING, MARK).as("mark");
 
   private static final Statement LOCK_ROWS =
-      Statement.ofRows(select(HandoffRowsSql.REFUSAL).from(HandoffRowsSql.LOCKED_ROWS));
+      Statement.ofRows(
+          select(HandoffRowsSql.REFUSAL, IndexScans.RESTORE).from(HandoffRowsSql.LOCKED_ROWS));
 
   /** PostgreSQL executes an unreferenced INSERT after the main query, so the locks come first. */
   private static final Statement LOCK_ROWS_AND_RECORD =
       Statement.ofRows(
           with(HandoffRowsSql.RECORD)
-              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK)
+              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK, IndexScans.RESTORE)
               .from(HandoffRowsSql.LOCKED_ROWS));
 
   /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */
   private static final Script CALLER_ENTRY =
       Script.of(
           HandoffSessionSql.OPERATION_SAVEPOINT.set(),
-          READ_SESSION_AND_LOCK_EPOCH,
+          CHECK_SESSION_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
           LOCK_ROWS,
           HandoffSessionSql.CALLBACK_SAVEPOINT.set(),
           Statement.of(with(HandoffRowsSql.RECORD).select(MARK_CALLBACK)));
 
-  private static final Script FRAMEWORK_ENTRY =
+  private static final Script NEW_TRANSACTION_ENTRY =
       Script.of(
-          Statement.of(select(HandoffTimeoutsSql.SET)),
-          READ_SESSION_AND_LOCK_EPOCH,
+          StoreSql.SET_READ_COMMITTED,
+          SET_TIMEOUTS_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
           LOCK_ROWS_AND_RECORD);
-
-  /** Overrides the default isolation level of the pool and the role. */
-  private static final Script LIBRARY_ENTRY =
-      Script.of(Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"))
-          .then(FRAMEWORK_ENTRY);
 
   private HandoffEntrySql() {}
 
@@ -106,12 +119,7 @@ final class HandoffEntrySql {
             .set(SCOPES, scopes(claim))
             .set(HandoffRowsSql.HANDOFF_ID, call.handoffId())
             .set(MARK, call.mark());
-    Script entry =
-        switch (call.owner()) {
-          case CALLER -> CALLER_ENTRY;
-          case FRAMEWORK -> FRAMEWORK_ENTRY;
-          case LIBRARY -> LIBRARY_ENTRY;
-        };
+    Script entry = call.owner().needsSavepoints() ? CALLER_ENTRY : NEW_TRANSACTION_ENTRY;
     return entryState(
         call.owner(),
         new RoundTrip()
@@ -125,12 +133,19 @@ final class HandoffEntrySql {
   }
 
   private static EntryState entryState(TransactionOwner owner, Results results) {
-    Rows session = results.of(READ_SESSION_AND_LOCK_EPOCH);
+    Row session =
+        results
+            .of(
+                owner.needsSavepoints()
+                    ? CHECK_SESSION_AND_LOCK_EPOCH
+                    : SET_TIMEOUTS_AND_LOCK_EPOCH)
+            .single();
     Rows locked = results.of(owner.needsSavepoints() ? LOCK_ROWS : LOCK_ROWS_AND_RECORD);
     return new EntryState(
-        HandoffSessionSql.session(session.single()),
+        HandoffSessionSql.session(session),
         !locked.isEmpty(),
-        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)));
+        locked.isEmpty() ? null : refusal(locked.single().get(HandoffRowsSql.REFUSAL)),
+        owner.needsSavepoints() && session.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
   }
 
   private static @Nullable RowRefusal refusal(@Nullable String name) {

@@ -21,6 +21,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -83,6 +84,7 @@ final class HandoffExitSql {
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
           require(condition(TIME_IS_LEFT).and(SESSION_IS_UNCHANGED)),
+          IndexScans.RESTORE,
           set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
           setLocally(MARKER_SETTING, PRIOR_MARKER));
 
@@ -101,6 +103,7 @@ final class HandoffExitSql {
               setLocally(StoreSql.SCOPES, PRIOR_SCOPES),
               setLocally(MARKER_SETTING, PRIOR_MARKER)));
 
+  private static final Statement FORCE_INDEX_SCANS = Statement.of(select(IndexScans.FORCE));
   private static final Statement SET_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.set();
   private static final Statement BACK_TO_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.rollback();
   private static final Statement BACK_TO_CALLBACK = HandoffSessionSql.CALLBACK_SAVEPOINT.rollback();
@@ -111,18 +114,26 @@ final class HandoffExitSql {
       HandoffSessionSql.OPERATION_SAVEPOINT.release();
 
   private static final Script CHECK_AND_KEEP =
-      Script.of(SET_CHECK, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
+      Script.of(SET_CHECK, FORCE_INDEX_SCANS, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
 
   private static final Script CHECK_AND_COMMIT =
       Script.of(
           SET_CHECK,
+          FORCE_INDEX_SCANS,
           Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.flushesCommit(true))),
           Statement.ofText("COMMIT"));
 
-  private static final Script CHECK_ONLY = Script.of(SET_CHECK, CHECK);
+  private static final Script CHECK_ONLY = Script.of(SET_CHECK, FORCE_INDEX_SCANS, CHECK);
 
   private static final Script CHECK_AND_UNDO =
-      Script.of(SET_CHECK, CHECK, BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
+      Script.of(
+          SET_CHECK,
+          FORCE_INDEX_SCANS,
+          CHECK,
+          BACK_TO_CALLBACK,
+          RESTORE,
+          RELEASE_CALLBACK,
+          RELEASE_OPERATION);
 
   private static final Script UNDO =
       Script.of(BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);

@@ -14,8 +14,7 @@ record HandoffSession(
     String user,
     String searchPath,
     String readOnly,
-    long transactionId,
-    boolean hasUnboundedTimeout) {
+    long transactionId) {
 
   boolean isReadOnly() {
     return readOnly.equals("on");

@@ -44,13 +44,7 @@ final class HandoffSessionSql {
   /** The columns of a {@link HandoffSession}. */
   static final List<Field<?>> COLUMNS =
       List.of(
-          SCOPES,
-          MARKER,
-          USER_COLUMN,
-          SEARCH_PATH_COLUMN,
-          READ_ONLY_COLUMN,
-          TRANSACTION_ID_COLUMN,
-          HandoffTimeoutsSql.ANY_UNBOUNDED);
+          SCOPES, MARKER, USER_COLUMN, SEARCH_PATH_COLUMN, READ_ONLY_COLUMN, TRANSACTION_ID_COLUMN);
 
   private HandoffSessionSql() {}
 
@@ -69,7 +63,6 @@ final class HandoffSessionSql {
         row.get(USER_COLUMN),
         row.get(SEARCH_PATH_COLUMN),
         row.get(READ_ONLY_COLUMN),
-        row.get(TRANSACTION_ID_COLUMN),
-        row.get(HandoffTimeoutsSql.ANY_UNBOUNDED));
+        row.get(TRANSACTION_ID_COLUMN));
   }
 }

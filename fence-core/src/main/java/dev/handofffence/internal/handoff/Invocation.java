@@ -126,7 +126,7 @@ public final class Invocation {
     }
   }
 
-  /** Rejects a nested handoff and an attempt cannot hand off again after a send. */
+  /** Rejects a nested handoff and a handoff after a send. */
   void beginHandoff() {
     usedHandoff = true;
     if (!inHandoff.compareAndSet(false, true)) {

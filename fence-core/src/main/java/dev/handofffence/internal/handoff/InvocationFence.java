@@ -47,10 +47,10 @@ final class InvocationFence implements HandoffFence {
   }
 
   /**
-   * Runs in a transaction that was begun for this call. The library's own transaction becomes READ
-   * COMMITTED in the first round trip, and commits in the last if the callback returns true. If it
-   * has already executed a statement, it is treated as the caller's. The transaction must be rolled
-   * back unless the result is a prepared handoff.
+   * Runs in a transaction that was begun for this call, and sets its isolation level. The library's
+   * own transaction commits in the last round trip if the callback returns true, but is treated as
+   * the caller's if it has already executed a statement. The transaction must be rolled back unless
+   * the result is a prepared handoff.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,

@@ -13,6 +13,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -49,7 +50,7 @@ final class TransactionOutcomeSql {
   private static final Statement PREAMBLE =
       Statement.of(
           select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES), StoreSql.flushesCommit(true))
-              .select(StoreSql.plansByKeys()));
+              .select(IndexScans.FORCE));
 
   private static final Statement READ_PERMIT =
       Statement.ofRows(
@@ -58,7 +59,7 @@ final class TransactionOutcomeSql {
               .where(HandoffRowsSql.HANDOFF_KEY)
               .and(HANDOFF.HANDOFF_ID.eq(HandoffRowsSql.HANDOFF_ID))
               .and(HandoffRowsSql.PERMIT_KEY)
-              .and(StoreSql.epochNo().isNotNull()));
+              .and(StoreSql.IS_USABLE_BY_KEY));
 
   private static final Statement READ_RECORDS =
       Statement.ofRows(

@@ -49,7 +49,7 @@ final class ScopeWriteSql {
 
   private static final Script BEGIN =
       Script.of(
-              Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED"),
+              StoreSql.SET_READ_COMMITTED,
               Statement.of(
                   select(
                           SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),

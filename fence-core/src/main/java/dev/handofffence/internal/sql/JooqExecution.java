@@ -3,10 +3,17 @@ package dev.handofffence.internal.sql;
 import dev.handofffence.internal.log.Failures;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jooq.Configuration;
 import org.jooq.ExecuteContext;
 import org.jooq.ExecuteListener;
 import org.jooq.ExecuteListenerProvider;
+import org.jooq.Param;
+import org.jooq.QueryPart;
+import org.jooq.impl.CustomField;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +70,9 @@ final class JooqExecution implements ExecuteListener {
    */
   boolean execute(Configuration jooq, Object[] values) throws SQLException {
     try {
-      jooq.derive(surround(jooq.executeListenerProviders())).dsl().execute(sql, values);
+      jooq.derive(surround(jooq.executeListenerProviders()))
+          .dsl()
+          .execute("{0}", prerendered(values));
     } catch (RuntimeException e) {
       if (sqlFailure != null) {
         throw sqlFailure;
@@ -76,6 +85,23 @@ final class JooqExecution implements ExecuteListener {
           Failures.describe(e));
     }
     return phase == Phase.SUCCEEDED;
+  }
+
+  /** Bypasses jOOQ's plain SQL parser, which costs more than the round trip itself. */
+  private QueryPart prerendered(Object[] values) {
+    List<Param<Object>> parameters = Stream.of(values).map(DSL::val).toList();
+    return CustomField.of(
+        "script",
+        SQLDataType.OTHER,
+        context -> {
+          int start = 0;
+          for (Param<Object> parameter : parameters) {
+            int placeholder = sql.indexOf('?', start);
+            context.sql(sql.substring(start, placeholder)).visit(parameter);
+            start = placeholder + 1;
+          }
+          context.sql(sql.substring(start));
+        });
   }
 
   private ExecuteListenerProvider[] surround(ExecuteListenerProvider[] callers) {

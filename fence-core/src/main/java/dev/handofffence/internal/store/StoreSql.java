@@ -66,6 +66,10 @@ public final class StoreSql {
           .and(STORE.MIN_READER_VERSION.le(STORE.MIN_WRITER_VERSION))
           .and(STORE.MIN_WRITER_VERSION.le(STORE.SCHEMA_VERSION));
 
+  /** {@link #IS_USABLE} as a subquery that can use the primary key. */
+  public static final Condition IS_USABLE_BY_KEY =
+      DSL.exists(DSL.selectOne().from(STORE).where(STORE.SINGLETON).and(IS_USABLE));
+
   /** The columns that every schema version has, so that a version mismatch can be reported. */
   private static final List<Field<?>> COLUMNS =
       List.of(
@@ -77,6 +81,10 @@ public final class StoreSql {
 
   /** Reads the store's row. */
   public static final Statement READ = Statement.ofRows(select(COLUMNS).from(STORE));
+
+  /** Overrides the default isolation level of the pool and the role. Must precede any query. */
+  public static final Statement SET_READ_COMMITTED =
+      Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
 
   private StoreSql() {}
 

@@ -4,10 +4,8 @@ import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
-import dev.handofffence.TransactionRunner;
 import dev.handofffence.Work;
 import dev.handofffence.internal.jdbc.CallersTransaction;
-import dev.handofffence.internal.jdbc.OwnTransactions;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
@@ -81,13 +79,8 @@ final class CompletionCall {
   }
 
   private void runTransaction() {
-    TransactionRunner transactions = config.queue().transactions();
     try {
-      if (transactions instanceof OwnTransactions own) {
-        own.withAnyIsolation(tx -> deliver(tx, true));
-      } else {
-        transactions.inNewTransaction(tx -> deliver(tx, false));
-      }
+      config.queue().transactions().inNewTransaction(this::deliver);
     } catch (Throwable e) {
       Thread.interrupted(); // the library owns this thread, and a pool rejects interrupted callers
       if (!hasEnded()) {
@@ -96,12 +89,12 @@ final class CompletionCall {
     }
   }
 
-  private boolean deliver(Configuration tx, boolean setsIsolation) throws Exception {
+  private boolean deliver(Configuration tx) throws Exception {
     Connection open = CallersTransaction.use(tx, acquired -> acquired);
     try {
       setConnection(open);
       if (!hasEnded()
-          && CompletionSql.delete(open, config.store(), event.row(), setsIsolation)
+          && CompletionSql.delete(open, config.store(), event.row())
           && event.row().get(CompletionSql.IS_LATEST)) {
         invoke(
             tx,

@@ -78,8 +78,9 @@ final class CompletionLoop {
   /** Saves a poll after this worker has finished a job. */
   void expectEvent(Partition partition) {
     String contract = Objects.requireNonNull(context.rows().find(partition.contractKey())).name();
-    scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()));
-    loop.wake();
+    if (scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()))) {
+      loop.wake();
+    }
   }
 
   Optional<HealthIssue> issue() {

@@ -50,8 +50,9 @@ final class CompletionScheduler {
     return Math.max(1, slots * 3 / 4);
   }
 
-  synchronized void markDue(Backlog backlog) {
-    due.add(backlog);
+  /** Returns false if the backlog was already marked. */
+  synchronized boolean markDue(Backlog backlog) {
+    return due.add(backlog);
   }
 
   /** Removes the backlogs that could start a callback now, and returns their quotas. */

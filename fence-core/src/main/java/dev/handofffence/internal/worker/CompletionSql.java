@@ -3,7 +3,6 @@ package dev.handofffence.internal.worker;
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DUE_COMPLETION_EVENT;
-import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
@@ -22,6 +21,7 @@ import static org.jooq.impl.DSL.withRecursive;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -75,7 +75,11 @@ final class CompletionSql {
   private static final Field<Long> EVENT_SCOPE = named("event_scope", SQLDataType.BIGINT);
   private static final Field<Integer> EVENT_REVISION = named("event_revision", SQLDataType.INTEGER);
   private static final Field<String> WORK_VERSION = named("work_version", SQLDataType.VARCHAR);
-  private static final Field<Boolean> IS_DELETED = named("is_deleted", SQLDataType.BOOLEAN);
+
+  /** Changes when a failed or canceled job is retried or finishes again. */
+  private static final Field<String> CURRENT_VERSION =
+      SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION);
+
   static final Field<UUID> EVENT_WORK = named("event_work", SQLDataType.UUID);
   static final Field<Integer> CALLS = named("event_calls", SQLDataType.INTEGER);
 
@@ -104,26 +108,18 @@ final class CompletionSql {
   private static final Statement CLAIMED = claimEvents();
   private static final Script CLAIM = ENTER.then(Script.of(CLAIMED));
 
-  private static final Statement DELETED =
-      Statement.ofRows(
-          select(
-                  DSL.function(
-                          name("durable", "delete_completion_event"),
-                          SQLDataType.BOOLEAN,
-                          SCOPE_KEY,
-                          WORK_ID,
-                          REVISION,
-                          VERSION)
-                      .as(IS_DELETED))
-              .from(STORE)
-              .where(StoreSql.IS_USABLE));
+  private static final Statement DELETED = deleteEvents();
+
   private static final Script DELETE =
       Script.of(
+          StoreSql.SET_READ_COMMITTED,
           Statement.of(
-              select(StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY), StoreSql.LIMIT_IDLE_TIME)),
+              select(
+                      StoreSql.EPOCH_LOCK,
+                      SessionSettings.setLocally(StoreSql.SCOPES, SCOPES),
+                      StoreSql.LIMIT_IDLE_TIME)
+                  .select(IndexScans.FORCE)),
           DELETED);
-  private static final Script BEGIN_AND_DELETE =
-      Script.of(Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")).then(DELETE);
   private static final Script PROBE = Script.of(Statement.of(selectOne()));
 
   private static final Script POSTPONE =
@@ -184,21 +180,16 @@ final class CompletionSql {
    *
    * @return false if the event is gone, or the job is locked, or the job or the epoch has changed
    */
-  static boolean delete(
-      Connection transaction, StoreIdentity store, Row event, boolean setsIsolation)
+  static boolean delete(Connection transaction, StoreIdentity store, Row event)
       throws SQLException {
     Binds binds =
         StoreSql.bind(new Binds(), store)
+            .set(SCOPES, "{" + event.get(EVENT_SCOPE) + "}")
             .set(SCOPE_KEY, event.get(EVENT_SCOPE))
             .set(WORK_ID, event.get(EVENT_WORK))
             .set(REVISION, event.get(EVENT_REVISION))
             .set(VERSION, event.get(WORK_VERSION));
-    return new RoundTrip()
-            .add(setsIsolation ? BEGIN_AND_DELETE : DELETE, binds)
-            .executePrepared(transaction)
-            .of(DELETED)
-            .stream()
-            .anyMatch(row -> row.get(IS_DELETED));
+    return !new RoundTrip().add(DELETE, binds).executePrepared(transaction).of(DELETED).isEmpty();
   }
 
   /** Throws if the transaction is aborted. The driver attaches the original error as the cause. */
@@ -259,6 +250,28 @@ final class CompletionSql {
             .where(isDue));
   }
 
+  /**
+   * Deletes an event and the job's earlier events. The job lock prevents concurrent and
+   * out-of-order callbacks.
+   */
+  private static Statement deleteEvents() {
+    return Statement.ofRows(
+        DSL.deleteFrom(COMPLETION_EVENT)
+            .where(COMPLETION_EVENT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(COMPLETION_EVENT.WORK_ID.eq(WORK_ID))
+            .and(COMPLETION_EVENT.REVISION.le(REVISION))
+            .and(StoreSql.IS_USABLE_BY_KEY)
+            .andExists(
+                selectOne()
+                    .from(WORK)
+                    .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                    .and(WORK.WORK_ID.eq(WORK_ID))
+                    .and(CURRENT_VERSION.eq(VERSION))
+                    .forNoKeyUpdate()
+                    .skipLocked())
+            .returningResult(IndexScans.RESTORE));
+  }
+
   private static Statement claimEvents() {
     var event = COMPLETION_EVENT;
     Field<Object> ctid = field(name("ctid"));
@@ -298,9 +311,7 @@ final class CompletionSql {
                 .and(event.WORK_ID.eq(EVENT_WORK)));
     var lookup =
         LookupSql.of(WORK.SCOPE_KEY.eq(EVENT_SCOPE).and(WORK.WORK_ID.eq(EVENT_WORK))).getQuery();
-    lookup.addSelect(
-        SessionSettings.function("concat", SQLDataType.VARCHAR, WORK.FINAL_STATE, WORK.REVISION)
-            .as(WORK_VERSION));
+    lookup.addSelect(CURRENT_VERSION.as(WORK_VERSION));
     lookup.addLimit(inline(1)); // keeps the planner from reordering the join
     Table<?> job = lookup.asTable("job");
     return Statement.ofRows(

@@ -72,7 +72,7 @@ class CompletionPlansTest {
         new Quota(CompletionSql.find(dispatcher, List.of(contract.name() + "/1")).get(0), BATCH);
     List<CompletionEvent> events = CompletionSql.claim(runtime, store.identity(), List.of(quota));
     for (CompletionEvent event : events) {
-      assertThat(CompletionSql.delete(runtime, store.identity(), event.row(), false)).isTrue();
+      assertThat(CompletionSql.delete(runtime, store.identity(), event.row())).isTrue();
     }
     return events.size();
   }

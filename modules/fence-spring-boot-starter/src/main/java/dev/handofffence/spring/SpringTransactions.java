@@ -50,7 +50,7 @@ final class SpringTransactions implements TransactionRunner {
   public <T> T inNewTransaction(TransactionalCallable<T> body) {
     TransactionTemplate transaction = new TransactionTemplate(manager.get());
     transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-    transaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
+
     return transaction.execute(status -> run(body, status));
   }
 
