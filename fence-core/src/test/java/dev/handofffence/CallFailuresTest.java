@@ -15,6 +15,7 @@ import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,6 +30,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -350,6 +352,32 @@ class CallFailuresTest {
               hung.stream()
                   .flatMap(id -> errors(id).stream())
                   .anyMatch(error -> error.message().contains("did not return")));
+    }
+  }
+
+  /** The claim thread keeps the only dispatcher connection while it polls at short intervals. */
+  @Test
+  void dispatcherPoolOfOne_servesReconcilersAndCallbacks() {
+    WorkContract<String, String> reconciled =
+        Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID unknown = ambiguous(reconciled);
+    store.change("dispatch", unknown, "reconcile_at = now() + interval '1 day'");
+    AtomicBoolean completed = new AtomicBoolean();
+    Handler handler = new Handler((tx, job) -> completed.set(true));
+    try (HikariDataSource dispatcher = pool(1)) {
+      dispatcher.setDataSource(store.database.dispatcher());
+      try (Worker worker =
+          APPLICATION
+              .worker(handler, reconciler(reconciled, (job, token) -> Evidence.applied("sent")))
+              .dispatcher(dispatcher)
+              .pollInterval(Duration.ofMillis(10), Duration.ofMillis(50))
+              .start()) {
+        until(() -> worker.health().state() == WorkerHealth.State.HEALTHY);
+        store.change("dispatch", unknown, "reconcile_at = now()");
+        until(() -> store.state(unknown).equals("succeeded"));
+        store.enqueue(handler.contract);
+        until(completed::get);
+      }
     }
   }
 

@@ -99,6 +99,17 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
+  /** Runs one round trip for a secondary user. Closes the connection again if it was not open. */
+  @SuppressWarnings("try") // the resource is only closed
+  public <T> T borrow(SqlFunction<T> statements) throws SQLException {
+    lock.lock();
+    try (StoreConnection unused = isOpen() ? null : this) {
+      return send(NETWORK_TIMEOUT, statements);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private <T> T send(Duration timeout, SqlFunction<T> statements) throws SQLException {
     Connection open = use();
     usedAt = clock.getAsLong();

@@ -96,7 +96,7 @@ public final class Scheduler {
     }
     Binds filter = FiringSql.filter(contracts.values(), declared);
     List<Duration> delays = new ArrayList<>(List.of(LOOKAHEAD));
-    for (Row row : dispatcher.inOneRoundTrip(connection -> FiringSql.poll(connection, filter))) {
+    for (Row row : dispatcher.borrow(connection -> FiringSql.poll(connection, filter))) {
       double seconds = row.get(FiringSql.SECONDS_UNTIL_DUE);
       if (seconds > 0) {
         delays.add(Duration.ofMillis((long) Math.ceil(seconds * 1_000)));

@@ -36,6 +36,7 @@ final class CompletionLoop {
   private final WorkerContext context;
   private final WorkerConfig config;
   private final StoreConnection runtime;
+  private final StoreConnection dispatcher;
   private final BooleanSupplier mayDeliver;
   private final CompletionScheduler scheduler;
   private final Executor threads;
@@ -52,12 +53,14 @@ final class CompletionLoop {
   CompletionLoop(
       WorkerContext context,
       StoreConnection runtime,
+      StoreConnection dispatcher,
       BooleanSupplier mayDeliver,
       Executor threads) {
     this.threads = threads;
     this.context = context;
     this.config = context.config();
     this.runtime = runtime;
+    this.dispatcher = dispatcher;
     this.mayDeliver = mayDeliver;
     this.scheduler =
         new CompletionScheduler(
@@ -142,16 +145,13 @@ final class CompletionLoop {
   }
 
   private void poll() throws SQLException {
-    try (StoreConnection dispatcher = new StoreConnection(config.dispatcherDataSource())) {
-      boolean isShared = config.dispatcherDataSource() == config.runtimeDataSource();
-      (isShared ? runtime : dispatcher).inOneRoundTrip(this::find).forEach(scheduler::markDue);
-    }
+    dispatcher.borrow(this::find).forEach(scheduler::markDue);
   }
 
-  private List<Backlog> find(Connection dispatcher) throws SQLException {
+  private List<Backlog> find(Connection connection) throws SQLException {
     long startedAt = System.nanoTime();
     List<Backlog> found =
-        CompletionSql.find(dispatcher, config.contracts().withCompletionHandler());
+        CompletionSql.find(connection, config.contracts().withCompletionHandler());
     long pause = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), 10 * POLL_NANOS);
     nextPollAt = startedAt + Math.max(POLL_NANOS, pause);
     return found;

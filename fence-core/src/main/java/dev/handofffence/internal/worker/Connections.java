@@ -50,7 +50,10 @@ final class Connections {
     return isUnderLoad ? borrowed : main;
   }
 
-  /** Returns the connection on which other threads can poll across scopes. */
+  /**
+   * Returns the connection that other threads {@link StoreConnection#borrow} to poll across scopes.
+   * A worker therefore needs only one dispatcher connection.
+   */
   StoreConnection forSharedPolls() {
     return dispatcher == null ? main() : dispatcher;
   }

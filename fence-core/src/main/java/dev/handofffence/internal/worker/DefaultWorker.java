@@ -80,11 +80,14 @@ final class DefaultWorker implements Worker {
             engine.rollups(),
             this::isWaitingForJobs,
             this::wake);
-    this.reconciling = new ReconciliationLoop(context, this::mayClaim, stop.token());
+    this.reconciling =
+        new ReconciliationLoop(
+            context, engine.connections().forSharedPolls(), this::mayClaim, stop.token());
     this.completions =
         new CompletionLoop(
             context,
             engine.connections().main(),
+            engine.connections().forSharedPolls(),
             () -> mayClaim() && !isDraining(),
             Threads.pool("callback"));
     this.schedules =

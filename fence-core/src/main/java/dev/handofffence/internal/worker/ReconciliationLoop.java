@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.operator.Reconciliations;
 import dev.handofffence.internal.thread.Backoff;
 import java.sql.SQLException;
@@ -18,6 +19,7 @@ final class ReconciliationLoop {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final WorkerContext context;
+  private final StoreConnection dispatcher;
   private final Reconciliations store;
   private final BooleanSupplier mayReconcile;
   private final CancellationToken stop;
@@ -26,8 +28,13 @@ final class ReconciliationLoop {
   private final Backoff polling =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15), new SplittableRandom());
 
-  ReconciliationLoop(WorkerContext context, BooleanSupplier mayReconcile, CancellationToken stop) {
+  ReconciliationLoop(
+      WorkerContext context,
+      StoreConnection dispatcher,
+      BooleanSupplier mayReconcile,
+      CancellationToken stop) {
     this.context = context;
+    this.dispatcher = dispatcher;
     this.store = context.reconciliations();
     this.mayReconcile = mayReconcile;
     this.stop = stop;
@@ -54,7 +61,8 @@ final class ReconciliationLoop {
       return SECOND;
     }
     int callsBefore = stats.reconcilerCalls();
-    new ReconciliationRun(context, store, stop, mayReconcile, stats).start(MAX_JOBS, MAX_TIME);
+    new ReconciliationRun(context, store, stop, mayReconcile, stats)
+        .start(dispatcher, MAX_JOBS, MAX_TIME);
     if (stats.reconcilerCalls() != callsBefore) {
       polling.reset();
     }

@@ -61,12 +61,10 @@ final class ReconciliationRun {
   }
 
   /** Submits due jobs. Does not wait for the last reconcilers to return. */
-  void start(int maxJobs, Duration maxTime) throws SQLException {
+  void start(StoreConnection dispatcher, int maxJobs, Duration maxTime) throws SQLException {
     left = maxJobs;
     endsAt = System.nanoTime() + maxTime.toNanos();
-    WorkerConfig config = context.config();
-    try (StoreConnection dispatcher = new StoreConnection(config.dispatcherDataSource());
-        StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
+    try (StoreConnection runtime = new StoreConnection(context.config().runtimeDataSource())) {
       boolean found = true;
       while (found && shouldContinue()) {
         found = processBatch(dispatcher, runtime);
@@ -75,10 +73,8 @@ final class ReconciliationRun {
   }
 
   /** Processes one batch. Returns whether it contained a job that this run had not tried. */
-  private boolean processBatch(StoreConnection dispatcher, StoreConnection runtime)
-      throws SQLException {
-    List<Due> found = dispatcher.inOneRoundTrip(c -> store.find(c, BATCH));
-    dispatcher.close(); // the runtime connection may come from the same pool
+  private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
+    List<Due> found = dispatcher.borrow(c -> store.find(c, BATCH));
     List<Due> untried = found.stream().filter(due -> !tried.contains(due)).toList();
     int triedBefore = tried.size();
     for (Due due : untried) {

@@ -22,21 +22,15 @@ record ScheduleTask(
     if (!mayFire.getAsBoolean()) {
       return RECHECK_NANOS;
     }
-    // A second dispatcher connection would wait indefinitely on a pool of one.
-    StoreConnection poll = connections.forSharedPolls();
-    boolean borrowed = !poll.isOpen();
+
     try (StoreConnection runtime = new StoreConnection(config.runtimeDataSource())) {
       config.scheduler().declare(runtime);
-      Duration delay = config.scheduler().fireDue(poll, runtime, mayFire);
+      Duration delay = config.scheduler().fireDue(connections.forSharedPolls(), runtime, mayFire);
       if (delay.isZero()) {
         onEnqueued.run();
       }
       return Math.min(
           delay.toNanos(), Math.max(MIN_POLL_NANOS, config.maxPollInterval().toNanos()));
-    } finally {
-      if (poll != connections.main() && (borrowed || !mayFire.getAsBoolean())) {
-        poll.close();
-      }
     }
   }
 }

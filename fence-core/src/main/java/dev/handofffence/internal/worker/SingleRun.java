@@ -114,7 +114,7 @@ final class SingleRun {
       int maxJobs, Duration maxTime, CancellationToken cancellation, RunStats stats) {
     try {
       new ReconciliationRun(context, context.reconciliations(), cancellation, () -> true, stats)
-          .start(maxJobs, maxTime);
+          .start(new StoreConnection(context.config().dispatcherDataSource()), maxJobs, maxTime);
     } catch (SQLException | UnusableStoreException e) {
       stats.stopped(problemOf("Reconciliation", e));
     } finally {
@@ -129,6 +129,7 @@ final class SingleRun {
         new CompletionLoop(
             context,
             new StoreConnection(context.config().runtimeDataSource()),
+            new StoreConnection(context.config().dispatcherDataSource()),
             () -> !cancellation.isCancelled() && endsAt - System.nanoTime() > 0,
             Threads.pool("callback"));
     try {
