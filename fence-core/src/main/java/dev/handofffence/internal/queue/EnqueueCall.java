@@ -53,9 +53,8 @@ final class EnqueueCall {
   Map<UUID, OperationResult<Enqueued>> run(Connection connection) throws SQLException {
     try {
       for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
-        UUID[] inserted =
-            sql.insert(connection, store, pending, round > 0).get(EnqueueSql.INSERTED_IDS);
-        recordInserted(inserted);
+        sql.insert(connection, store, pending, round > 0).forEach(this::succeed);
+        removeResolved();
         if (!pending.isEmpty()) {
           resolve(sql.diagnose(connection, store, pending));
         }
@@ -68,15 +67,6 @@ final class EnqueueCall {
       rejectAll(Problem.SCHEMA_MISSING);
     }
     return results;
-  }
-
-  private void recordInserted(UUID @Nullable [] inserted) {
-    if (inserted == null) {
-      pending.forEach(work -> succeed(work.id()));
-    } else {
-      List.of(inserted).forEach(this::succeed);
-    }
-    removeResolved();
   }
 
   /** Evaluates the checks in the order of protocol section 6. */

@@ -5,20 +5,20 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.queue.InsertJobsSql.CONTRACTS;
+import static dev.handofffence.internal.queue.InsertJobsSql.REQUEST_COUNT;
+import static dev.handofffence.internal.queue.InsertJobsSql.SCOPES;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Conditions.inArray;
-import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static dev.handofffence.internal.sql.SessionSettings.lockShared;
 import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
 import static dev.handofffence.internal.sql.SessionSettings.setLocally;
 import static dev.handofffence.internal.sql.Times.ofMicros;
-import static dev.handofffence.internal.sql.Times.plusMicros;
-import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.array;
 import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -28,15 +28,12 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.when;
-import static org.jooq.impl.DSL.with;
 
-import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -44,12 +41,10 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WakeSql;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
-import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
@@ -67,18 +62,7 @@ final class EnqueueSql {
   /** Saves the caller's scope setting for the duration of a round trip. */
   private static final String CALLERS_SCOPES = "durable.callers_scopes";
 
-  private static final Param<Long[]> SCOPES = param("scopes", SQLDataType.BIGINT.array());
-  private static final Param<Long[]> CONTRACTS = param("contracts", SQLDataType.BIGINT.array());
-  private static final Param<Integer> REQUEST_COUNT = param("requests", SQLDataType.INTEGER);
-
   private static final Table<?> EXISTING = existingJob();
-
-  /** The IDs of the inserted jobs, or null if all jobs were inserted. */
-  static final Field<UUID[]> INSERTED_IDS =
-      field(
-              "case when count(*) < {0} then coalesce(array_agg(work_id), '{}') end",
-              SQLDataType.UUID.array(), REQUEST_COUNT)
-          .as("inserted_ids");
 
   static final Field<Boolean> IS_DISABLED =
       field(
@@ -126,55 +110,65 @@ final class EnqueueSql {
 
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue");
 
-  private static final Statement RESTORE_SCOPES =
-      Statement.of(select(setLocally(StoreSql.SCOPES, ownSetting(CALLERS_SCOPES))));
+  private static final Field<String> RESTORE_SCOPES =
+      setLocally(StoreSql.SCOPES, ownSetting(CALLERS_SCOPES));
+  private static final Param<Boolean> IS_DUE = param("is_due", SQLDataType.BOOLEAN);
 
   private static final Statement INSERT_SCOPES = insertScopes();
   private static final Statement INSERT_CONTRACTS = insertContracts();
-  private static final Statement INSERT_JOBS = insertJobs();
 
   static final Statement DIAGNOSE = diagnosis();
 
   /** For a transaction that the library starts. */
-  static final EnqueueSql OWN = new EnqueueSql(ownPreamble(), false);
+  static final EnqueueSql OWN = new EnqueueSql(ownSettings(), false);
 
   /**
    * For a batch from several callers. Fails with 55P03 rather than let one request block the rest.
    */
   static final EnqueueSql SHARED =
-      new EnqueueSql(ownPreamble(setLocally("lock_timeout", inline("20ms"))), false);
+      new EnqueueSql(ownSettings(setLocally("lock_timeout", inline("20ms"))), false);
 
   /** For the caller's transaction. Uses a savepoint and restores the caller's scope setting. */
   static final EnqueueSql JOINED =
-      new EnqueueSql(
-          preamble(List.of(setLocally(CALLERS_SCOPES, ownSetting(StoreSql.SCOPES)))), true);
+      new EnqueueSql(List.of(setLocally(CALLERS_SCOPES, ownSetting(StoreSql.SCOPES))), true);
 
   private final Statement preamble;
   private final boolean joined;
+  private final Script insertSingle;
   private final Script insertDue;
   private final Script insertDelayed;
   private final Script insertFirstDue;
   private final Script insertFirstDelayed;
   private final Script diagnose;
 
-  private EnqueueSql(Statement preamble, boolean joined) {
-    this.preamble = preamble;
+  private EnqueueSql(List<Field<?>> settings, boolean joined) {
+    this.preamble = preamble(settings);
     this.joined = joined;
-    insertDue = script(INSERT_JOBS, WAKE);
-    insertDelayed = script(INSERT_JOBS);
-    insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS, WAKE);
-    insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, INSERT_JOBS);
+    insertSingle = singleScript(settings);
+    insertDue = script(InsertJobsSql.BATCH, WAKE);
+    insertDelayed = script(InsertJobsSql.BATCH);
+    insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, InsertJobsSql.BATCH, WAKE);
+    insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, InsertJobsSql.BATCH);
     diagnose = script(StoreSql.READ, DIAGNOSE);
   }
 
   /**
-   * Inserts the eligible jobs in list order and returns a row with {@link #INSERTED_IDS}.
+   * Inserts the eligible jobs in list order and returns their IDs.
    *
    * @param firstUse whether to insert missing scope and contract rows first
    */
-  Row insert(Connection connection, StoreIdentity store, List<NewWork> jobs, boolean firstUse)
+  List<UUID> insert(
+      Connection connection, StoreIdentity store, List<NewWork> jobs, boolean firstUse)
       throws SQLException {
     boolean due = jobs.stream().anyMatch(job -> job.request().delay().isZero());
+    if (jobs.size() == 1 && !firstUse) {
+      Binds binds =
+          RequestTable.JOBS.bindScalars(
+              StoreSql.bind(new Binds(), store).set(IS_DUE, due), jobs.get(0));
+      return send(connection, insertSingle, binds)
+          .of(InsertJobsSql.SINGLE)
+          .map(row -> row.get(DISPATCH.WORK_ID));
+    }
     Results results =
         firstUse
             ? send(
@@ -183,7 +177,8 @@ final class EnqueueSql {
                 bind(store, jobs, RequestTable.ALL))
             : send(
                 connection, due ? insertDue : insertDelayed, bind(store, jobs, RequestTable.JOBS));
-    return results.of(INSERT_JOBS).single();
+    UUID[] inserted = results.of(InsertJobsSql.BATCH).single().get(InsertJobsSql.INSERTED_IDS);
+    return inserted == null ? jobs.stream().map(NewWork::id).toList() : List.of(inserted);
   }
 
   /** Reads the store row and the reason each job was not inserted. */
@@ -216,19 +211,42 @@ final class EnqueueSql {
     return jobs.stream().map(key).distinct().sorted().toArray(Long[]::new);
   }
 
+  private Script singleScript(List<Field<?>> settings) {
+    Field<Long> scope = RequestTable.SCOPE_KEY.scalar();
+    Statement lock =
+        Statement.of(
+            select(settings)
+                .select(
+                    StoreSql.setScope(scope),
+                    StoreSql.EPOCH_LOCK,
+                    lockShared(scope),
+                    StoreSql.requireCurrentSnapshot(array(scope))));
+    Field<?> wake = when(condition(IS_DUE), WakeSql.notifyOne(RequestTable.CONTRACT_NAME.scalar()));
+    return joined
+        ? Script.of(
+            SAVEPOINT.set(),
+            lock,
+            InsertJobsSql.SINGLE,
+            Statement.of(select(wake, RESTORE_SCOPES)),
+            SAVEPOINT.release())
+        : Script.of(lock, InsertJobsSql.SINGLE, Statement.of(select(wake)));
+  }
+
   private Script script(Statement... statements) {
     Script body = Script.of(preamble).then(Script.of(statements));
     return joined
-        ? Script.of(SAVEPOINT.set()).then(body).then(Script.of(RESTORE_SCOPES, SAVEPOINT.release()))
+        ? Script.of(SAVEPOINT.set())
+            .then(body)
+            .then(Script.of(Statement.of(select(RESTORE_SCOPES)), SAVEPOINT.release()))
         : body;
   }
 
   /** Planner and commit settings are changed only in the library's own transactions. */
-  private static Statement ownPreamble(Field<?>... settings) {
+  private static List<Field<?>> ownSettings(Field<?>... settings) {
     List<Field<?>> all = new ArrayList<>(StoreSql.plansByKeys());
     all.add(StoreSql.flushesCommit(true));
     all.addAll(List.of(settings));
-    return preamble(all);
+    return all;
   }
 
   private static Statement preamble(List<Field<?>> settings) {
@@ -241,111 +259,6 @@ final class EnqueueSql {
                 StoreSql.EPOCH_LOCK,
                 field(select(count(lockShared(key))).from(keys)),
                 StoreSql.requireCurrentSnapshot(SCOPES)));
-  }
-
-  /**
-   * Inserts a {@code work} row and a {@code dispatch} row for each new job. Scopes and contracts
-   * are read once per batch.
-   */
-  private static Statement insertJobs() {
-    Table<?> store = expectedStore();
-    // Each row gets its own timestamp, because workers page through a partition by due time.
-    var eligible =
-        name("eligible")
-            .asMaterialized(
-                select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
-                    .select(column(store, STORE.EPOCH_NO), clock().as(WORK.ENQUEUED_AT))
-                    .from(store)
-                    .crossJoin(RequestTable.JOBS.table())
-                    .where(
-                        inArray(
-                            RequestTable.SCOPE_ID.field(), // the name, because keys can collide
-                            select(SCOPE.SCOPE_ID)
-                                .from(SCOPE)
-                                .where(SCOPE.SCOPE_KEY.eq(any(SCOPES)))
-                                .and(SCOPE.DISABLED_AT.isNull())))
-                    .and(
-                        inArray(
-                            RequestTable.CONTRACT_KEY.field(),
-                            select(CONTRACT.CONTRACT_KEY)
-                                .from(CONTRACT)
-                                .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)))))
-                    .and(coalesce(RequestTable.DEADLINE.field().gt(clock()), inline(true))));
-    Field<Instant> enqueuedAt = column(eligible, WORK.ENQUEUED_AT);
-    var inserted =
-        name("inserted")
-            .as(
-                insertInto(WORK)
-                    .columns(
-                        WORK.ENQUEUED_AT,
-                        WORK.SCOPE_KEY,
-                        WORK.CONTRACT_KEY,
-                        WORK.WORK_ID,
-                        WORK.PROVIDER_KEY,
-                        WORK.FINGERPRINT,
-                        WORK.CONTRACT_NAME,
-                        WORK.IDEMPOTENCY_KEY,
-                        WORK.PAYLOAD,
-                        WORK.HEADERS)
-                    .select(
-                        select(
-                                enqueuedAt,
-                                column(eligible, RequestTable.SCOPE_KEY.field()),
-                                column(eligible, RequestTable.CONTRACT_KEY.field()),
-                                column(eligible, RequestTable.WORK_ID.field()),
-                                column(eligible, RequestTable.PROVIDER_KEY.field()),
-                                column(eligible, RequestTable.FINGERPRINT.field()),
-                                column(eligible, RequestTable.CONTRACT_NAME.field()),
-                                column(eligible, RequestTable.IDEMPOTENCY_KEY.field()),
-                                column(eligible, RequestTable.PAYLOAD.field()),
-                                column(eligible, RequestTable.HEADERS.field()).cast(WORK.HEADERS))
-                            .from(eligible))
-                    .onConflictDoNothing()
-                    .returning(WORK.WORK_ID));
-    Field<Instant> notBefore =
-        coalesce(
-            column(eligible, RequestTable.RUN_AT.field()),
-            plusMicros(enqueuedAt, column(eligible, RequestTable.DELAY.field())));
-    Field<Instant> dueAt = greatest(enqueuedAt, notBefore);
-    Condition wasInserted =
-        column(eligible, RequestTable.WORK_ID.field())
-            .in(select(column(inserted, WORK.WORK_ID)).from(inserted));
-    var dispatched =
-        name("dispatched")
-            .as(
-                insertInto(DISPATCH)
-                    .columns(
-                        DISPATCH.DUE_AT,
-                        DISPATCH.DEADLINE_AT,
-                        DISPATCH.NOT_BEFORE,
-                        DISPATCH.SCOPE_KEY,
-                        DISPATCH.CONTRACT_KEY,
-                        DISPATCH.EPOCH_NO,
-                        DISPATCH.RANK,
-                        DISPATCH.NOTIFY_ON_COMPLETION,
-                        DISPATCH.WORK_ID)
-                    .select(
-                        select(
-                                dueAt,
-                                column(eligible, RequestTable.DEADLINE.field()),
-                                notBefore,
-                                column(eligible, RequestTable.SCOPE_KEY.field()),
-                                column(eligible, RequestTable.CONTRACT_KEY.field()),
-                                column(eligible, STORE.EPOCH_NO),
-                                coalesce(
-                                        column(eligible, RequestTable.RANK.field()),
-                                        inline(RequestTable.DEFAULT_RANK))
-                                    .cast(SQLDataType.SMALLINT),
-                                coalesce(
-                                    column(eligible, RequestTable.NOTIFY_ON_COMPLETION.field()),
-                                    inline(false)),
-                                column(eligible, RequestTable.WORK_ID.field()))
-                            .from(eligible)
-                            // IS TRUE forces a hashed subplan instead of a nested loop.
-                            .where(isTrue(wasInserted)))
-                    .returning(DISPATCH.WORK_ID));
-    return Statement.ofRows(
-        with(eligible, inserted, dispatched).select(INSERTED_IDS).from(dispatched));
   }
 
   /** Returns the epoch number, or no row if the store or epoch is wrong. */

@@ -19,15 +19,22 @@ import org.jspecify.annotations.Nullable;
  * A column of an {@link ArrayTable}.
  *
  * @param field the column in SQL
+ * @param scalar replaces the column in a statement for a single row
  * @param value extracts the column's value from an object
  */
 public record ArrayColumn<S, T>(
-    Field<T> field, Param<T[]> parameter, Function<S, ? extends @Nullable T> value) {
+    Field<T> field,
+    Param<T[]> parameter,
+    Param<T> scalar,
+    Function<S, ? extends @Nullable T> value) {
 
   public static <S, T> ArrayColumn<S, T> of(
       String table, String name, DataType<T> type, Function<S, ? extends @Nullable T> value) {
     return new ArrayColumn<>(
-        DSL.field(DSL.name(table, name), type), param(table + "_" + name, type.array()), value);
+        DSL.field(DSL.name(table, name), type),
+        param(table + "_" + name, type.array()),
+        param("single_" + name, type),
+        value);
   }
 
   /**
@@ -49,5 +56,9 @@ public record ArrayColumn<S, T>(
       isEmpty &= values[i] == null;
     }
     binds.set(parameter, isEmpty ? Arrays.copyOf(values, 0) : values);
+  }
+
+  void bindScalar(Binds binds, S source) {
+    binds.setNullable(scalar, value.apply(source));
   }
 }

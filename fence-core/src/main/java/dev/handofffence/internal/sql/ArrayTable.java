@@ -65,4 +65,10 @@ public final class ArrayTable<S> {
   public List<ArrayColumn<S, ?>> columns() {
     return columns;
   }
+
+  /** Binds the {@link ArrayColumn#scalar} of each column. */
+  public Binds bindScalars(Binds binds, S row) {
+    columns.forEach(column -> column.bindScalar(binds, row));
+    return binds;
+  }
 }

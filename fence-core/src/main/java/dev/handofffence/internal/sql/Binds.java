@@ -37,6 +37,13 @@ public final class Binds {
     return put(nameOf(parameter), values);
   }
 
+  /** Binds a value that may be null. */
+  <T> Binds setNullable(Param<T> parameter, @Nullable T value) {
+    return put(nameOf(parameter), value == null ? new Null(parameter.getType()) : value);
+  }
+
+  private record Null(Class<?> type) {}
+
   private Binds put(String name, @Nullable Object value) {
     int index = indexOf(name);
     if (index == -1) {
@@ -81,7 +88,11 @@ public final class Binds {
   void bind(PreparedStatement statement, int index, String name) throws SQLException {
     Object value = get(name);
     if (value instanceof String text) {
-      statement.setObject(index, typed(text));
+      statement.setObject(index, typed(String.class, text));
+    } else if (value instanceof Null absent) {
+      statement.setObject(index, typed(absent.type, null));
+    } else if (value instanceof Instant time) {
+      statement.setObject(index, typed(Instant.class, time.toString()));
     } else if (value instanceof Long number) {
       statement.setLong(index, number);
     } else if (value instanceof Integer number) {
@@ -97,7 +108,11 @@ public final class Binds {
     } else if (value instanceof Double number) {
       statement.setDouble(index, number);
     } else if (value instanceof Object[] array) {
-      statement.setArray(index, statement.getConnection().createArrayOf(arrayType(array), array));
+      statement.setArray(
+          index,
+          statement
+              .getConnection()
+              .createArrayOf(typeName(array.getClass().getComponentType()), array));
     } else if (value instanceof long[] array) {
       setArray(statement, index, "bigint", array);
     } else if (value instanceof int[] array) {
@@ -110,9 +125,9 @@ public final class Binds {
   }
 
   /** {@code setString} sends no type if the JDBC URL has {@code stringtype=unspecified}. */
-  private static PGobject typed(String value) throws SQLException {
+  private static PGobject typed(Class<?> type, @Nullable String value) throws SQLException {
     PGobject text = new PGobject();
-    text.setType("text");
+    text.setType(typeName(type));
     text.setValue(value);
     return text;
   }
@@ -124,26 +139,25 @@ public final class Binds {
     statement.setArray(index, connection.createArrayOf(type, array));
   }
 
-  private static String arrayType(Object[] array) {
-    Class<?> element = array.getClass().getComponentType();
+  private static String typeName(Class<?> element) {
     if (element == String.class) {
       return "text";
     } else if (element == UUID.class) {
       return "uuid";
     } else if (element == Long.class) {
-      return "bigint";
+      return "int8";
     } else if (element == Integer.class) {
-      return "integer";
+      return "int4";
     } else if (element == Short.class) {
-      return "smallint";
+      return "int2";
     } else if (element == Double.class) {
-      return "double precision";
+      return "float8";
     } else if (element == byte[].class) {
       return "bytea";
     } else if (element == Instant.class) {
       return "timestamptz";
     } else if (element == Boolean.class) {
-      return "boolean";
+      return "bool";
     }
     throw new IllegalStateException("Arrays of " + element.getName() + " are not supported");
   }

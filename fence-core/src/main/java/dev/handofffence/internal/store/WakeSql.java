@@ -68,17 +68,27 @@ public final class WakeSql {
             .from(table("unnest({0})", contracts).as("given", "contract_name"))
             .groupBy(contract)
             .asTable("wanted");
-    Table<?> chosen =
-        select(WORKER.WORKER_ID)
-            .from(WORKER)
-            .where(IS_IDLE)
-            .and(contract.eq(any(WORKER.CONTRACTS)))
-            .orderBy(SessionSettings.function("random", SQLDataType.DOUBLE))
-            .limit(field(name("wanted", "jobs"), SQLDataType.INTEGER))
-            .asTable("chosen");
+    Table<?> chosen = idleWorkers(contract, field(name("wanted", "jobs"), SQLDataType.INTEGER));
     return Statement.of(
         select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
             .from(wanted, lateral(chosen)));
+  }
+
+  /** Wakes one random idle worker that runs the contract. */
+  public static Field<?> notifyOne(Field<String> contract) {
+    Table<?> chosen = idleWorkers(contract, inline(1));
+    return field(
+        select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR))).from(chosen));
+  }
+
+  private static Table<?> idleWorkers(Field<String> contract, Field<Integer> limit) {
+    return select(WORKER.WORKER_ID)
+        .from(WORKER)
+        .where(IS_IDLE)
+        .and(contract.eq(any(WORKER.CONTRACTS)))
+        .orderBy(SessionSettings.function("random", SQLDataType.DOUBLE))
+        .limit(limit)
+        .asTable("chosen");
   }
 
   private static Field<?> send(Field<String> payload) {

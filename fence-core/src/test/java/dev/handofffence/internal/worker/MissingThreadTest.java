@@ -48,6 +48,7 @@ class MissingThreadTest {
         new CompletionLoop(
             ((WorkerBuilder) builder).context(),
             new StoreConnection(store.database.runtime()),
+            new StoreConnection(store.database.dispatcher()),
             () -> true,
             failingOnce(Runnable::run));
 
