@@ -1,7 +1,7 @@
 -- HandoffEntrySql.CALLER_ENTRY[0]
 SAVEPOINT durable_op;
 
--- HandoffEntrySql.CALLER_ENTRY[1]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
+-- HandoffEntrySql.CALLER_ENTRY[1]: HandoffEntrySql.CHECK_SESSION_AND_LOCK_EPOCH
 -- HandoffEntrySql.CALLER_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
 -- HandoffEntrySql.CALLER_ENTRY[3]: HandoffEntrySql.LOCK_ROWS
 -- HandoffEntrySql.CALLER_ENTRY[4]
@@ -16,71 +16,65 @@ with
   )
 select pg_catalog.set_config('durable.handoff', :mark, true) as mark;
 
--- HandoffEntrySql.FRAMEWORK_ENTRY[0]
+-- HandoffEntrySql.CHECK_SESSION_AND_LOCK_EPOCH
 select
-  pg_catalog.set_config(
-    'lock_timeout',
-    coalesce(
-      nullif(:lock_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('lock_timeout'),
-        '0'
-      ),
-      '10000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'statement_timeout',
-    coalesce(
-      nullif(:statement_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('statement_timeout'),
-        '0'
-      ),
-      '30000'
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'idle_in_transaction_session_timeout',
-    coalesce(
-      nullif(:idle_in_transaction_session_timeout, '0'),
-      nullif(
-        pg_catalog.current_setting('idle_in_transaction_session_timeout'),
-        '0'
-      ),
-      '60000'
-    ),
-    true
-  );
-
--- HandoffEntrySql.FRAMEWORK_ENTRY[1]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.FRAMEWORK_ENTRY[2]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.FRAMEWORK_ENTRY[3]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
-
--- HandoffEntrySql.LIBRARY_ENTRY[0]
-SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-
--- HandoffEntrySql.LIBRARY_ENTRY[1]: HandoffEntrySql.FRAMEWORK_ENTRY[0]
--- HandoffEntrySql.LIBRARY_ENTRY[2]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
--- HandoffEntrySql.LIBRARY_ENTRY[3]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
--- HandoffEntrySql.LIBRARY_ENTRY[4]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
+  coalesce(
+    pg_catalog.current_setting('durable.scopes', true),
+    ''
+  ) as scopes,
+  coalesce(
+    pg_catalog.current_setting('durable.handoff', true),
+    ''
+  ) as marker,
+  current_user as role_name,
+  pg_catalog.current_setting('search_path') as path,
+  pg_catalog.current_setting('transaction_read_only') as read_only,
+  cast(
+    cast(
+      pg_catalog.pg_current_xact_id()
+      as varchar
+    )
+    as bigint
+  ) as transaction_id,
+  ('0' in (
+    pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
+    pg_catalog.current_setting('idle_in_transaction_session_timeout')
+  )) as unbounded,
+  (1 / case
+    when case
+      when (
+        pg_catalog.current_setting('transaction_isolation') = 'read committed'
+        and pg_catalog.current_setting('transaction_read_only') = 'off'
+      ) then pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697)
+    end is not null then 1
+    else 0
+  end) as epoch_lock,
+  pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
+  pg_catalog.set_config('durable.handoff', '', true) as no_marker;
 
 -- HandoffEntrySql.LOCK_ROWS
-select case
-  when s.disabled_at is not null then 'SCOPE_DISABLED'
-  when w.work_id is null then 'WORK_NOT_FOUND'
-  when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
-  when d.is_ours is null then 'DISPATCH_ABSENT'
-  when d.is_ours = false then 'CLAIM_LOST'
-  when p.state is null then 'PERMIT_ABSENT'
-  when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
-  when d.was_accepted then 'EFFECT_CONFIRMED'
-  when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
-  when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
-  when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
-end as refusal
+select
+  case
+    when s.disabled_at is not null then 'SCOPE_DISABLED'
+    when w.work_id is null then 'WORK_NOT_FOUND'
+    when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
+    when d.is_ours is null then 'DISPATCH_ABSENT'
+    when d.is_ours = false then 'CLAIM_LOST'
+    when p.state is null then 'PERMIT_ABSENT'
+    when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
+    when d.was_accepted then 'EFFECT_CONFIRMED'
+    when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
+    when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
+    when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
+  end as refusal,
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan
 from (
   select durable.scope.disabled_at
   from durable.scope
@@ -171,7 +165,15 @@ select
     when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
     when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
   end as refusal,
-  pg_catalog.set_config('durable.handoff', :mark, true) as mark
+  pg_catalog.set_config('durable.handoff', :mark, true) as mark,
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan
 from (
   select durable.scope.disabled_at
   from durable.scope
@@ -248,7 +250,13 @@ select
     'durable.handoff',
     cast(durable.store.epoch_no as varchar),
     true
-  )
+  ),
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true)
 from durable.store
 where (
   durable.store.store_id = cast(:store_id as uuid)
@@ -258,6 +266,50 @@ where (
   and durable.store.min_reader_version <= durable.store.min_writer_version
   and durable.store.min_writer_version <= durable.store.schema_version
 );
+
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[0]: StoreSql.SET_READ_COMMITTED
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[1]
+select
+  pg_catalog.set_config(
+    'lock_timeout',
+    coalesce(
+      nullif(:lock_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('lock_timeout'),
+        '0'
+      ),
+      '10000'
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'statement_timeout',
+    coalesce(
+      nullif(:statement_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('statement_timeout'),
+        '0'
+      ),
+      '30000'
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'idle_in_transaction_session_timeout',
+    coalesce(
+      nullif(:idle_in_transaction_session_timeout, '0'),
+      nullif(
+        pg_catalog.current_setting('idle_in_transaction_session_timeout'),
+        '0'
+      ),
+      '60000'
+    ),
+    true
+  );
+
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[2]: HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[3]: HandoffEntrySql.LOCK_SCOPE_OF_OUR_STORE
+-- HandoffEntrySql.NEW_TRANSACTION_ENTRY[4]: HandoffEntrySql.LOCK_ROWS_AND_RECORD
 
 -- HandoffEntrySql.READ_SESSION_AND_LOCK_EPOCH
 select
@@ -279,18 +331,6 @@ select
     )
     as bigint
   ) as transaction_id,
-  ('0' in (
-    pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
-    pg_catalog.current_setting('idle_in_transaction_session_timeout')
-  )) as unbounded,
-  (1 / case
-    when case
-      when (
-        pg_catalog.current_setting('transaction_isolation') = 'read committed'
-        and pg_catalog.current_setting('transaction_read_only') = 'off'
-      ) then pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697)
-    end is not null then 1
-    else 0
-  end) as epoch_lock,
+  (pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697) is not null) as epoch_lock,
   pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
   pg_catalog.set_config('durable.handoff', '', true) as no_marker;

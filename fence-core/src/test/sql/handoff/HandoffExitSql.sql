@@ -47,6 +47,14 @@ select
     else 0
   end),
   pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan,
+  pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
     (:prior_scopes <> '')
@@ -60,7 +68,8 @@ select
   end;
 
 -- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[1]
+-- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.FORCE_INDEX_SCANS
+-- HandoffExitSql.CHECK_AND_COMMIT[2]
 select
   (1 / case
     when (
@@ -100,6 +109,14 @@ select
     else 0
   end),
   pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan,
+  pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
     (:prior_scopes <> '')
@@ -112,23 +129,35 @@ select
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true));
 
--- HandoffExitSql.CHECK_AND_COMMIT[2]
+-- HandoffExitSql.CHECK_AND_COMMIT[3]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.FORCE_INDEX_SCANS
+-- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_KEEP[4]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.RESTORE
--- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.FORCE_INDEX_SCANS
+-- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RESTORE
+-- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[6]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.FORCE_INDEX_SCANS
+-- HandoffExitSql.CHECK_ONLY[2]: HandoffExitSql.CHECK
+
+-- HandoffExitSql.FORCE_INDEX_SCANS
+select
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true);
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
@@ -155,11 +184,7 @@ select
       as varchar
     )
     as bigint
-  ) as transaction_id,
-  ('0' in (
-    pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
-    pg_catalog.current_setting('idle_in_transaction_session_timeout')
-  )) as unbounded;
+  ) as transaction_id;
 
 -- HandoffExitSql.READ_TIME_REFUSAL
 select case

@@ -7,15 +7,12 @@ select
     ) then pg_catalog.current_setting('synchronous_commit')
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
-  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config('enable_bitmapscan', 'off', true),
-  pg_catalog.set_config('enable_hashjoin', 'off', true),
-  pg_catalog.set_config('enable_mergejoin', 'off', true),
-  pg_catalog.set_config('enable_material', 'off', true),
-  pg_catalog.set_config('enable_memoize', 'off', true),
-  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
-  pg_catalog.set_config('jit', 'off', true);
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true);
 
 -- TransactionOutcomeSql.READ_PERMIT
 select
@@ -40,18 +37,19 @@ where (
   and durable.permit.scope_key = :scope_key
   and durable.permit.work_id = cast(:work_id as uuid)
   and durable.permit.lease_generation = :lease_generation
-  and (
-    select durable.store.epoch_no
+  and exists (
+    select 1 as one
     from durable.store
     where (
-      durable.store.store_id = cast(:store_id as uuid)
+      durable.store.singleton
+      and durable.store.store_id = cast(:store_id as uuid)
       and durable.store.active_epoch = cast(:epoch as uuid)
       and durable.store.schema_version >= 1
       and durable.store.min_writer_version <= 1
       and durable.store.min_reader_version <= durable.store.min_writer_version
       and durable.store.min_writer_version <= durable.store.schema_version
     )
-  ) is not null
+  )
 );
 
 -- TransactionOutcomeSql.READ_RECORDS

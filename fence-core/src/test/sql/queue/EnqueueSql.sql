@@ -231,217 +231,6 @@ order by request.contract_key
 on conflict
 do nothing;
 
--- EnqueueSql.INSERT_JOBS
-with
-  eligible as materialized (
-    select
-      request.work_id,
-      request.scope_key,
-      request.scope_id,
-      request.contract_key,
-      request.fingerprint,
-      request.provider_key,
-      request.name,
-      request.idempotency_key,
-      request.payload,
-      request.rank,
-      request.delay,
-      request.not_before,
-      request.deadline_at,
-      request.notify_on_completion,
-      request.headers,
-      expected_store.epoch_no,
-      pg_catalog.clock_timestamp() as enqueued_at
-    from (
-      select durable.store.epoch_no
-      from durable.store
-      where (
-        durable.store.store_id = cast(:store_id as uuid)
-        and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 1
-        and durable.store.min_writer_version <= 1
-        and durable.store.min_reader_version <= durable.store.min_writer_version
-        and durable.store.min_writer_version <= durable.store.schema_version
-      )
-    ) as expected_store
-      cross join unnest(
-        cast(
-          :request_work_id
-          as uuid[]
-        ),
-        cast(
-          :request_scope_key
-          as bigint[]
-        ),
-        cast(
-          :request_scope_id
-          as text[]
-        ),
-        cast(
-          :request_contract_key
-          as bigint[]
-        ),
-        cast(
-          :request_fingerprint
-          as bytea[]
-        ),
-        cast(
-          :request_provider_key
-          as uuid[]
-        ),
-        cast(
-          :request_name
-          as text[]
-        ),
-        cast(
-          :request_idempotency_key
-          as text[]
-        ),
-        cast(
-          :request_payload
-          as bytea[]
-        ),
-        cast(
-          :request_rank
-          as int[]
-        ),
-        cast(
-          :request_delay
-          as bigint[]
-        ),
-        cast(
-          :request_not_before
-          as timestamp with time zone[]
-        ),
-        cast(
-          :request_deadline_at
-          as timestamp with time zone[]
-        ),
-        cast(
-          :request_notify_on_completion
-          as boolean[]
-        ),
-        cast(
-          :request_headers
-          as text[]
-        )
-      ) with ordinality as request (
-        work_id,
-        scope_key,
-        scope_id,
-        contract_key,
-        fingerprint,
-        provider_key,
-        name,
-        idempotency_key,
-        payload,
-        rank,
-        delay,
-        not_before,
-        deadline_at,
-        notify_on_completion,
-        headers,
-        ordinality
-      )
-    where (
-      (request.scope_id = any (array (select durable.scope.scope_id
-      from durable.scope
-      where (
-        durable.scope.scope_key = any (
-          cast(
-            :scopes
-            as bigint[]
-          )
-        )
-        and durable.scope.disabled_at is null
-      ))))
-      and (request.contract_key = any (array (select durable.contract.contract_key
-      from durable.contract
-      where durable.contract.contract_key = any (
-        cast(
-          :contracts
-          as bigint[]
-        )
-      ))))
-      and coalesce(
-        (request.deadline_at > pg_catalog.clock_timestamp()),
-        true
-      )
-    )
-  ),
-  inserted as (
-    insert into durable.work (
-      enqueued_at,
-      scope_key,
-      contract_key,
-      work_id,
-      provider_key,
-      fingerprint,
-      contract_name,
-      idempotency_key,
-      payload,
-      headers
-    )
-    select
-      eligible.enqueued_at,
-      eligible.scope_key,
-      eligible.contract_key,
-      eligible.work_id,
-      eligible.provider_key,
-      eligible.fingerprint,
-      eligible.name,
-      eligible.idempotency_key,
-      eligible.payload,
-      cast(eligible.headers as text[])
-    from eligible
-    on conflict
-    do nothing
-    returning durable.work.work_id
-  ),
-  dispatched as (
-    insert into durable.dispatch (
-      due_at,
-      deadline_at,
-      not_before,
-      scope_key,
-      contract_key,
-      epoch_no,
-      rank,
-      notify_on_completion,
-      work_id
-    )
-    select
-      greatest(
-        eligible.enqueued_at,
-        coalesce(
-          eligible.not_before,
-          (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
-        )
-      ),
-      eligible.deadline_at,
-      coalesce(
-        eligible.not_before,
-        (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
-      ),
-      eligible.scope_key,
-      eligible.contract_key,
-      eligible.epoch_no,
-      cast(
-        coalesce(eligible.rank, 4)
-        as smallint
-      ),
-      coalesce(eligible.notify_on_completion, false),
-      eligible.work_id
-    from eligible
-    where ((eligible.work_id in (
-      select inserted.work_id
-      from inserted
-    )) is true)
-    returning durable.dispatch.work_id
-  )
-select case when count(*) < :requests then coalesce(array_agg(work_id), '{}') end as inserted_ids
-from dispatched;
-
 -- EnqueueSql.INSERT_SCOPES
 insert into durable.scope (scope_key, scope_id)
 select request.scope_key, request.scope_id
@@ -506,39 +295,140 @@ select
 
 -- EnqueueSql.JOINED.diagnose[2]: StoreSql.READ
 -- EnqueueSql.JOINED.diagnose[3]: EnqueueSql.DIAGNOSE
--- EnqueueSql.JOINED.diagnose[4]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.diagnose[4]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_scopes', true),
+    ''
+  ),
+  true
+);
+
 -- EnqueueSql.JOINED.diagnose[5]
 RELEASE SAVEPOINT durable_enqueue;
 
 -- EnqueueSql.JOINED.insertDelayed[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertDelayed[1]: EnqueueSql.JOINED.diagnose[1]
--- EnqueueSql.JOINED.insertDelayed[2]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.JOINED.insertDelayed[3]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.insertDelayed[2]: InsertJobsSql.BATCH
+-- EnqueueSql.JOINED.insertDelayed[3]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_scopes', true),
+    ''
+  ),
+  true
+);
+
 -- EnqueueSql.JOINED.insertDelayed[4]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertDue[1]: EnqueueSql.JOINED.diagnose[1]
--- EnqueueSql.JOINED.insertDue[2]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.JOINED.insertDue[2]: InsertJobsSql.BATCH
 -- EnqueueSql.JOINED.insertDue[3]: EnqueueSql.WAKE
--- EnqueueSql.JOINED.insertDue[4]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.insertDue[4]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_scopes', true),
+    ''
+  ),
+  true
+);
+
 -- EnqueueSql.JOINED.insertDue[5]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertFirstDelayed[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDelayed[1]: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.JOINED.insertFirstDelayed[2]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.JOINED.insertFirstDelayed[3]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.JOINED.insertFirstDelayed[4]: EnqueueSql.INSERT_JOBS
--- EnqueueSql.JOINED.insertFirstDelayed[5]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.insertFirstDelayed[4]: InsertJobsSql.BATCH
+-- EnqueueSql.JOINED.insertFirstDelayed[5]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_scopes', true),
+    ''
+  ),
+  true
+);
+
 -- EnqueueSql.JOINED.insertFirstDelayed[6]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.insertFirstDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDue[1]: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.JOINED.insertFirstDue[2]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.JOINED.insertFirstDue[3]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.JOINED.insertFirstDue[4]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.JOINED.insertFirstDue[4]: InsertJobsSql.BATCH
 -- EnqueueSql.JOINED.insertFirstDue[5]: EnqueueSql.WAKE
--- EnqueueSql.JOINED.insertFirstDue[6]: EnqueueSql.RESTORE_SCOPES
+-- EnqueueSql.JOINED.insertFirstDue[6]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_scopes', true),
+    ''
+  ),
+  true
+);
+
 -- EnqueueSql.JOINED.insertFirstDue[7]: EnqueueSql.JOINED.diagnose[5]
+
+-- EnqueueSql.JOINED.insertSingle[0]: EnqueueSql.JOINED.diagnose[0]
+-- EnqueueSql.JOINED.insertSingle[1]
+select
+  pg_catalog.set_config(
+    'durable.callers_scopes',
+    coalesce(
+      pg_catalog.current_setting('durable.scopes', true),
+      ''
+    ),
+    true
+  ),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :single_scope_key || '}',
+    true
+  ),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+  end;
+
+-- EnqueueSql.JOINED.insertSingle[2]: InsertJobsSql.SINGLE
+-- EnqueueSql.JOINED.insertSingle[3]
+select
+  case
+    when :is_due then (
+      select pg_catalog.pg_notify(
+        'durable_work',
+        cast(chosen.worker_id as varchar)
+      )
+      from (
+        select durable.worker.worker_id
+        from durable.worker
+        where (
+          durable.worker.idle_until > pg_catalog.statement_timestamp()
+          and :single_name = any (
+            durable.worker.contracts
+          )
+        )
+        order by pg_catalog.random()
+        fetch next 1 rows only
+      ) as chosen
+    )
+  end,
+  pg_catalog.set_config(
+    'durable.scopes',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_scopes', true),
+      ''
+    ),
+    true
+  );
+
+-- EnqueueSql.JOINED.insertSingle[4]: EnqueueSql.JOINED.diagnose[5]
 
 -- EnqueueSql.JOINED.preamble: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.OWN.diagnose[0]
@@ -585,34 +475,75 @@ select
 -- EnqueueSql.OWN.diagnose[2]: EnqueueSql.DIAGNOSE
 
 -- EnqueueSql.OWN.insertDelayed[0]: EnqueueSql.OWN.diagnose[0]
--- EnqueueSql.OWN.insertDelayed[1]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.OWN.insertDelayed[1]: InsertJobsSql.BATCH
 
 -- EnqueueSql.OWN.insertDue[0]: EnqueueSql.OWN.diagnose[0]
--- EnqueueSql.OWN.insertDue[1]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.OWN.insertDue[1]: InsertJobsSql.BATCH
 -- EnqueueSql.OWN.insertDue[2]: EnqueueSql.WAKE
 
 -- EnqueueSql.OWN.insertFirstDelayed[0]: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.OWN.insertFirstDelayed[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.OWN.insertFirstDelayed[2]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.OWN.insertFirstDelayed[3]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.OWN.insertFirstDelayed[3]: InsertJobsSql.BATCH
 
 -- EnqueueSql.OWN.insertFirstDue[0]: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.OWN.insertFirstDue[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.OWN.insertFirstDue[2]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.OWN.insertFirstDue[3]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.OWN.insertFirstDue[3]: InsertJobsSql.BATCH
 -- EnqueueSql.OWN.insertFirstDue[4]: EnqueueSql.WAKE
 
--- EnqueueSql.OWN.preamble: EnqueueSql.OWN.diagnose[0]
--- EnqueueSql.RESTORE_SCOPES
-select pg_catalog.set_config(
-  'durable.scopes',
-  coalesce(
-    pg_catalog.current_setting('durable.callers_scopes', true),
-    ''
+-- EnqueueSql.OWN.insertSingle[0]
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :single_scope_key || '}',
+    true
   ),
-  true
-);
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+  end;
 
+-- EnqueueSql.OWN.insertSingle[1]: InsertJobsSql.SINGLE
+-- EnqueueSql.OWN.insertSingle[2]
+select case
+  when :is_due then (
+    select pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    from (
+      select durable.worker.worker_id
+      from durable.worker
+      where (
+        durable.worker.idle_until > pg_catalog.statement_timestamp()
+        and :single_name = any (
+          durable.worker.contracts
+        )
+      )
+      order by pg_catalog.random()
+      fetch next 1 rows only
+    ) as chosen
+  )
+end;
+
+-- EnqueueSql.OWN.preamble: EnqueueSql.OWN.diagnose[0]
 -- EnqueueSql.SAVEPOINT.release: EnqueueSql.JOINED.diagnose[5]
 -- EnqueueSql.SAVEPOINT.rollback
 ROLLBACK TO SAVEPOINT durable_enqueue;
@@ -663,22 +594,74 @@ select
 -- EnqueueSql.SHARED.diagnose[2]: EnqueueSql.DIAGNOSE
 
 -- EnqueueSql.SHARED.insertDelayed[0]: EnqueueSql.SHARED.diagnose[0]
--- EnqueueSql.SHARED.insertDelayed[1]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.SHARED.insertDelayed[1]: InsertJobsSql.BATCH
 
 -- EnqueueSql.SHARED.insertDue[0]: EnqueueSql.SHARED.diagnose[0]
--- EnqueueSql.SHARED.insertDue[1]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.SHARED.insertDue[1]: InsertJobsSql.BATCH
 -- EnqueueSql.SHARED.insertDue[2]: EnqueueSql.WAKE
 
 -- EnqueueSql.SHARED.insertFirstDelayed[0]: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.SHARED.insertFirstDelayed[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.SHARED.insertFirstDelayed[2]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.SHARED.insertFirstDelayed[3]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.SHARED.insertFirstDelayed[3]: InsertJobsSql.BATCH
 
 -- EnqueueSql.SHARED.insertFirstDue[0]: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.SHARED.insertFirstDue[1]: EnqueueSql.INSERT_SCOPES
 -- EnqueueSql.SHARED.insertFirstDue[2]: EnqueueSql.INSERT_CONTRACTS
--- EnqueueSql.SHARED.insertFirstDue[3]: EnqueueSql.INSERT_JOBS
+-- EnqueueSql.SHARED.insertFirstDue[3]: InsertJobsSql.BATCH
 -- EnqueueSql.SHARED.insertFirstDue[4]: EnqueueSql.WAKE
+
+-- EnqueueSql.SHARED.insertSingle[0]
+select
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true),
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then pg_catalog.current_setting('synchronous_commit')
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  pg_catalog.set_config('lock_timeout', '20ms', true),
+  pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :single_scope_key || '}',
+    true
+  ),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  case
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+  end;
+
+-- EnqueueSql.SHARED.insertSingle[1]: InsertJobsSql.SINGLE
+-- EnqueueSql.SHARED.insertSingle[2]
+select case
+  when :is_due then (
+    select pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    from (
+      select durable.worker.worker_id
+      from durable.worker
+      where (
+        durable.worker.idle_until > pg_catalog.statement_timestamp()
+        and :single_name = any (
+          durable.worker.contracts
+        )
+      )
+      order by pg_catalog.random()
+      fetch next 1 rows only
+    ) as chosen
+  )
+end;
 
 -- EnqueueSql.SHARED.preamble: EnqueueSql.SHARED.diagnose[0]
 -- EnqueueSql.WAKE

@@ -1,6 +1,4 @@
--- ScopeWriteSql.BEGIN[0]
-SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-
+-- ScopeWriteSql.BEGIN[0]: StoreSql.SET_READ_COMMITTED
 -- ScopeWriteSql.BEGIN[1]
 select
   pg_catalog.set_config('lock_timeout', '10s', true),

@@ -6,3 +6,6 @@ select
   durable.store.min_reader_version,
   durable.store.min_writer_version
 from durable.store;
+
+-- StoreSql.SET_READ_COMMITTED
+SET TRANSACTION ISOLATION LEVEL READ COMMITTED;

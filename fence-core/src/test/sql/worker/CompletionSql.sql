@@ -1,20 +1,3 @@
--- CompletionSql.BEGIN_AND_DELETE[0]
-SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-
--- CompletionSql.BEGIN_AND_DELETE[1]
-select
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.set_config(
-    'durable.scopes',
-    '{' || :scope_key || '}',
-    true
-  ),
-  case
-    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
-  end;
-
--- CompletionSql.BEGIN_AND_DELETE[2]: CompletionSql.DELETED
-
 -- CompletionSql.CLAIM[0]
 select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
@@ -218,20 +201,61 @@ from
     fetch next 1 rows only
   ) as job;
 
--- CompletionSql.DELETE[0]: CompletionSql.BEGIN_AND_DELETE[1]
--- CompletionSql.DELETE[1]: CompletionSql.DELETED
+-- CompletionSql.DELETE[0]: StoreSql.SET_READ_COMMITTED
+-- CompletionSql.DELETE[1]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('durable.scopes', :scopes, true),
+  case
+    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+  end,
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true);
+
+-- CompletionSql.DELETE[2]: CompletionSql.DELETED
 
 -- CompletionSql.DELETED
-select durable.delete_completion_event(:scope_key, cast(:work_id as uuid), :revision, :work_version) as is_deleted
-from durable.store
+delete from durable.completion_event
 where (
-  durable.store.store_id = cast(:store_id as uuid)
-  and durable.store.active_epoch = cast(:epoch as uuid)
-  and durable.store.schema_version >= 1
-  and durable.store.min_writer_version <= 1
-  and durable.store.min_reader_version <= durable.store.min_writer_version
-  and durable.store.min_writer_version <= durable.store.schema_version
-);
+  durable.completion_event.scope_key = :scope_key
+  and durable.completion_event.work_id = cast(:work_id as uuid)
+  and durable.completion_event.revision <= :revision
+  and exists (
+    select 1 as one
+    from durable.store
+    where (
+      durable.store.singleton
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )
+  )
+  and exists (
+    select 1 as one
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+      and pg_catalog.concat(durable.work.final_state, durable.work.revision) = :work_version
+    )
+    for no key update skip locked
+  )
+)
+returning pg_catalog.set_config(
+  'enable_seqscan',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_seqscan', true),
+    ''
+  ),
+  true
+) as seqscan;
 
 -- CompletionSql.DUE
 with recursive

@@ -60,10 +60,9 @@ final class HandoffEntrySql {
                       .as("epoch_lock"))
               .select(SET_SCOPE_AND_CLEAR_MARKER));
 
-  private static final Statement SET_TIMEOUTS_AND_LOCK_EPOCH =
+  private static final Statement READ_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
           select(HandoffSessionSql.COLUMNS)
-              .select(HandoffTimeoutsSql.SET)
               .select(field(StoreSql.EPOCH_LOCK.isNotNull()).as("epoch_lock"))
               .select(SET_SCOPE_AND_CLEAR_MARKER));
 
@@ -102,7 +101,8 @@ final class HandoffEntrySql {
   private static final Script NEW_TRANSACTION_ENTRY =
       Script.of(
           StoreSql.SET_READ_COMMITTED,
-          SET_TIMEOUTS_AND_LOCK_EPOCH,
+          Statement.of(select(HandoffTimeoutsSql.SET)),
+          READ_SESSION_AND_LOCK_EPOCH,
           LOCK_SCOPE_OF_OUR_STORE,
           LOCK_ROWS_AND_RECORD);
 
@@ -138,7 +138,7 @@ final class HandoffEntrySql {
             .of(
                 owner.needsSavepoints()
                     ? CHECK_SESSION_AND_LOCK_EPOCH
-                    : SET_TIMEOUTS_AND_LOCK_EPOCH)
+                    : READ_SESSION_AND_LOCK_EPOCH)
             .single();
     Rows locked = results.of(owner.needsSavepoints() ? LOCK_ROWS : LOCK_ROWS_AND_RECORD);
     return new EntryState(

@@ -32,7 +32,7 @@ final class HandoffTimeoutsSql {
                   .in(setting(nameOf(LOCK)), setting(nameOf(STATEMENT)), setting(nameOf(IDLE))))
           .as("unbounded");
 
-  /** The lock timeout applies immediately, and the others from the next statement. */
+  /** Takes effect with the next statement and lasts until the transaction ends. */
   static final List<Field<String>> SET =
       List.of(
           set(LOCK, HandoffTimeouts.DEFAULT_LOCK),

@@ -73,7 +73,8 @@ final class ReconciliationRun {
   }
 
   /** Processes one batch. Returns whether it contained a job that this run had not tried. */
-  private boolean round(StoreConnection dispatcher, StoreConnection runtime) throws SQLException {
+  private boolean processBatch(StoreConnection dispatcher, StoreConnection runtime)
+      throws SQLException {
     List<Due> found = dispatcher.borrow(c -> store.find(c, BATCH));
     List<Due> untried = found.stream().filter(due -> !tried.contains(due)).toList();
     int triedBefore = tried.size();

@@ -1,0 +1,295 @@
+-- InsertJobsSql.BATCH
+with
+  eligible as materialized (
+    select
+      request.work_id,
+      request.scope_key,
+      request.scope_id,
+      request.contract_key,
+      request.fingerprint,
+      request.provider_key,
+      request.name,
+      request.idempotency_key,
+      request.payload,
+      request.rank,
+      request.delay,
+      request.not_before,
+      request.deadline_at,
+      request.notify_on_completion,
+      request.headers,
+      durable.store.epoch_no,
+      pg_catalog.clock_timestamp() as enqueued_at
+    from durable.store
+      cross join unnest(
+        cast(
+          :request_work_id
+          as uuid[]
+        ),
+        cast(
+          :request_scope_key
+          as bigint[]
+        ),
+        cast(
+          :request_scope_id
+          as text[]
+        ),
+        cast(
+          :request_contract_key
+          as bigint[]
+        ),
+        cast(
+          :request_fingerprint
+          as bytea[]
+        ),
+        cast(
+          :request_provider_key
+          as uuid[]
+        ),
+        cast(
+          :request_name
+          as text[]
+        ),
+        cast(
+          :request_idempotency_key
+          as text[]
+        ),
+        cast(
+          :request_payload
+          as bytea[]
+        ),
+        cast(
+          :request_rank
+          as int[]
+        ),
+        cast(
+          :request_delay
+          as bigint[]
+        ),
+        cast(
+          :request_not_before
+          as timestamp with time zone[]
+        ),
+        cast(
+          :request_deadline_at
+          as timestamp with time zone[]
+        ),
+        cast(
+          :request_notify_on_completion
+          as boolean[]
+        ),
+        cast(
+          :request_headers
+          as text[]
+        )
+      ) with ordinality as request (
+        work_id,
+        scope_key,
+        scope_id,
+        contract_key,
+        fingerprint,
+        provider_key,
+        name,
+        idempotency_key,
+        payload,
+        rank,
+        delay,
+        not_before,
+        deadline_at,
+        notify_on_completion,
+        headers,
+        ordinality
+      )
+    where (
+      durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+      and (request.scope_id = any (array (select durable.scope.scope_id
+      from durable.scope
+      where (
+        durable.scope.scope_key = any (
+          cast(
+            :scopes
+            as bigint[]
+          )
+        )
+        and durable.scope.disabled_at is null
+      ))))
+      and (request.contract_key = any (array (select durable.contract.contract_key
+      from durable.contract
+      where durable.contract.contract_key = any (
+        cast(
+          :contracts
+          as bigint[]
+        )
+      ))))
+      and ((request.deadline_at <= pg_catalog.clock_timestamp()) is not true)
+    )
+  ),
+  inserted as (
+    insert into durable.work (
+      enqueued_at,
+      scope_key,
+      contract_key,
+      work_id,
+      provider_key,
+      fingerprint,
+      contract_name,
+      idempotency_key,
+      payload,
+      headers
+    )
+    select
+      eligible.enqueued_at,
+      eligible.scope_key,
+      eligible.contract_key,
+      eligible.work_id,
+      eligible.provider_key,
+      eligible.fingerprint,
+      eligible.name,
+      eligible.idempotency_key,
+      eligible.payload,
+      cast(eligible.headers as text[])
+    from eligible
+    on conflict
+    do nothing
+    returning durable.work.work_id, durable.work.enqueued_at
+  ),
+  dispatched as (
+    insert into durable.dispatch (
+      due_at,
+      deadline_at,
+      not_before,
+      scope_key,
+      contract_key,
+      epoch_no,
+      rank,
+      notify_on_completion,
+      work_id
+    )
+    select
+      greatest(
+        eligible.enqueued_at,
+        coalesce(
+          eligible.not_before,
+          (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
+        )
+      ),
+      eligible.deadline_at,
+      coalesce(
+        eligible.not_before,
+        (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
+      ),
+      eligible.scope_key,
+      eligible.contract_key,
+      eligible.epoch_no,
+      cast(
+        coalesce(eligible.rank, 4)
+        as smallint
+      ),
+      coalesce(eligible.notify_on_completion, false),
+      eligible.work_id
+    from eligible
+    where ((eligible.work_id in (
+      select inserted.work_id
+      from inserted
+    )) is true)
+    returning durable.dispatch.work_id
+  )
+select case when count(*) < :requests then coalesce(array_agg(work_id), '{}') end as inserted_ids
+from dispatched;
+
+-- InsertJobsSql.SINGLE
+with
+  inserted as (
+    insert into durable.work (
+      enqueued_at,
+      scope_key,
+      contract_key,
+      work_id,
+      provider_key,
+      fingerprint,
+      contract_name,
+      idempotency_key,
+      payload,
+      headers
+    )
+    select
+      pg_catalog.clock_timestamp(),
+      :single_scope_key,
+      :single_contract_key,
+      cast(:single_work_id as uuid),
+      cast(:single_provider_key as uuid),
+      :single_fingerprint,
+      :single_name,
+      :single_idempotency_key,
+      :single_payload,
+      cast(:single_headers as text[])
+    from durable.store
+    where (
+      exists (
+        select 1 as one
+        from durable.scope
+        where (
+          durable.scope.scope_key = :single_scope_key
+          and durable.scope.scope_id = :single_scope_id
+          and durable.scope.disabled_at is null
+        )
+      )
+      and exists (
+        select 1 as one
+        from durable.contract
+        where durable.contract.contract_key = :single_contract_key
+      )
+      and ((cast(:single_deadline_at as timestamp with time zone) <= pg_catalog.clock_timestamp()) is not true)
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 1
+      and durable.store.min_writer_version <= 1
+      and durable.store.min_reader_version <= durable.store.min_writer_version
+      and durable.store.min_writer_version <= durable.store.schema_version
+    )
+    on conflict
+    do nothing
+    returning durable.work.work_id, durable.work.enqueued_at
+  )
+insert into durable.dispatch (
+  due_at,
+  deadline_at,
+  not_before,
+  scope_key,
+  contract_key,
+  epoch_no,
+  rank,
+  notify_on_completion,
+  work_id
+)
+select
+  greatest(
+    inserted.enqueued_at,
+    coalesce(
+      cast(:single_not_before as timestamp with time zone),
+      (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+    )
+  ),
+  cast(:single_deadline_at as timestamp with time zone),
+  coalesce(
+    cast(:single_not_before as timestamp with time zone),
+    (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
+  ),
+  :single_scope_key,
+  :single_contract_key,
+  (
+    select durable.store.epoch_no
+    from durable.store
+  ),
+  cast(
+    coalesce(:single_rank, 4)
+    as smallint
+  ),
+  coalesce(:single_notify_on_completion, false),
+  inserted.work_id
+from inserted
+returning durable.dispatch.work_id;
