@@ -87,13 +87,17 @@ CREATE FUNCTION durable.provider_lock_key(provider text) RETURNS bigint
     RETURN durable.scope_key('provider ' || provider);
 
 -- A contract without a declared provider is its own provider.
+CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text, of_provider text, of_contract text) RETURNS boolean
+    LANGUAGE sql IMMUTABLE
+    RETURN (paused_provider IN ('', coalesce(of_provider, of_contract)) AND paused_contract IN ('', of_contract)) IS TRUE;
+
 CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS SETOF durable.pause
     LANGUAGE sql STABLE
 BEGIN ATOMIC
     SELECT *
     FROM durable.pause p
     WHERE p.scope_key IN (0, of_scope)
-      AND (p.provider IN ('', coalesce(of_provider, of_contract)) AND p.contract_name IN ('', of_contract)) IS TRUE;
+      AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract);
 END;
 
 -- Concurrency is the number of leases, so there is no counter that a crash could leak. OFFSET 0 fixes the join order.
@@ -188,7 +192,7 @@ $$;
 -- Distributes max_jobs among the given partitions, round-robin and within all limits. Returns a row per partition and
 -- stores the quotas in the setting durable.quotas for the claim statement. Returns nothing if flow control applies to
 -- none of the partitions. Sequential scans are enabled because they read no page of an empty table.
-CREATE FUNCTION durable.allot_claims(contracts bigint[], scopes bigint[], max_jobs integer, max_per_partition integer)
+CREATE FUNCTION durable.allot_claims(contracts text[], scopes bigint[], max_jobs integer, max_per_partition integer)
     RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -199,7 +203,8 @@ DECLARE
     providers text[];
     paused    boolean[]; -- true for all scopes, false for one scope, null if not paused
     quotas    integer[];
-    any_pause boolean;
+    max_read constant integer := 50; -- about one page; more pauses are looked up by scope
+    pauses    durable.pause[];
     members   jsonb;     -- contract name to provider; read once regardless of the number of partitions
 BEGIN
     -- Never waits, because the worker's connection may also be needed to renew leases.
@@ -208,20 +213,22 @@ BEGIN
         RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8 FROM unnest(contracts);
         RETURN;
     END IF;
-    any_pause := EXISTS (SELECT FROM durable.pause);
+    pauses := ARRAY(SELECT x FROM durable.pause x LIMIT max_read);
+    IF cardinality(pauses) = max_read THEN
+        pauses := ARRAY(SELECT x FROM durable.pause x WHERE x.scope_key = ANY (scopes || 0::bigint));
+    END IF;
     members := (SELECT jsonb_object_agg(m.contract_name, m.provider) FROM durable.provider_contract m);
-    IF NOT any_pause AND members IS NULL THEN
+    IF cardinality(pauses) = 0 AND members IS NULL THEN
         RETURN;
     END IF;
-    SELECT array_agg(c.provider ORDER BY p.n),
-           array_agg((SELECT bool_or(x.scope_key = 0) FROM durable.matching_pauses(c.provider, c.name, p.scope) x WHERE any_pause)
+    SELECT array_agg(members ->> p.contract ORDER BY p.n),
+           array_agg((SELECT bool_or(x.scope_key = 0)
+                      FROM unnest(pauses) x
+                      WHERE x.scope_key IN (0, p.scope)
+                        AND durable.pause_matches(x.provider, x.contract_name, members ->> p.contract, p.contract))
                      ORDER BY p.n)
     INTO providers, paused
-    FROM unnest(contracts, scopes) WITH ORDINALITY AS p (contract, scope, n)
-             LEFT JOIN LATERAL (SELECT k.name, members ->> k.name AS provider
-                                FROM durable.contract k
-                                WHERE k.contract_key = p.contract
-                                OFFSET 0) c ON true;
+    FROM unnest(contracts, scopes) WITH ORDINALITY AS p (contract, scope, n);
     IF num_nonnulls(VARIADIC providers) + num_nonnulls(VARIADIC paused) = 0 THEN
         RETURN;
     END IF;
@@ -260,7 +267,7 @@ $$;
 
 -- Takes a token for each job that this transaction claimed. Tokens are checked before the permits are granted and taken
 -- afterward, so a slow claim cannot exceed the rate. A probe reopens the circuit, so a lost probe needs no recovery.
-CREATE FUNCTION durable.charge_claims(contracts bigint[]) RETURNS void
+CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
 AS
@@ -275,8 +282,8 @@ BEGIN
         FROM (SELECT p.provider, coalesce(l.scope_key, 0) AS scope, count(*) AS jobs,
                      min(l.scope_key) AS probe_scope, any_value(l.work_id) AS probe_id
               FROM (SELECT DISTINCT m.provider
-                    FROM durable.contract c JOIN durable.provider_contract m ON m.contract_name = c.name
-                    WHERE c.contract_key = ANY (contracts) AND own IS NOT NULL) p,
+                    FROM durable.provider_contract m
+                    WHERE m.contract_name = ANY (contracts) AND own IS NOT NULL) p,
                    durable.provider_leases(p.provider) l
               WHERE l.written_by = own
               GROUP BY p.provider, ROLLUP (l.scope_key)) claimed,

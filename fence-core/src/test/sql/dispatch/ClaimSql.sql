@@ -6,8 +6,8 @@ select
   allot_claims.all_scopes,
   allot_claims.wait_seconds
 from durable.allot_claims(cast(
-  :part_contract_key
-  as bigint[]
+  :contract_names
+  as text[]
 ), cast(
   :part_scope_key
   as bigint[]
@@ -15,8 +15,8 @@ from durable.allot_claims(cast(
 
 -- ClaimSql.CHARGE
 select durable.charge_claims(cast(
-  :part_contract_key
-  as bigint[]
+  :contract_names
+  as text[]
 ))
 where nullif(
   coalesce(

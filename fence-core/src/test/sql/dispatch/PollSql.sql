@@ -1,3 +1,9 @@
+-- PollSql.ANY_SCHEDULE
+select true
+from durable.schedule_queue
+order by durable.schedule_queue.due_at desc
+fetch next 1 rows only;
+
 -- PollSql.ENTER
 select
   pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
@@ -52,14 +58,14 @@ fetch next :limit rows only;
 
 -- PollSql.POLL
 with recursive
-  part(contract_key, scope_key, rank, last_due, supported, number) as (
+  part as (
     select
-      :after_contract,
-      :after_scope,
-      cast(:after_rank as smallint),
-      cast(null as timestamp with time zone),
-      true,
-      0
+      :after_contract as contract_key,
+      :after_scope as scope_key,
+      cast(:after_rank as smallint) as rank,
+      cast(null as timestamp with time zone) as due_at,
+      true as supported,
+      0 as step
     union all
     select
       next.contract_key,
@@ -72,7 +78,7 @@ with recursive
           as bigint[]
         )
       )),
-      (part.number + 1)
+      (part.step + 1)
     from
       part,
       lateral (
@@ -104,7 +110,7 @@ with recursive
         order by p.contract_key desc, p.scope_key desc, p.rank desc, p.due_at desc
         fetch next 1 rows only
       ) as next
-    where part.number < :limit
+    where part.step < :limit
   )
 select
   part.contract_key,
@@ -114,7 +120,7 @@ select
   pg_catalog.date_part(
     'epoch',
     (case
-      when part.last_due > pg_catalog.now() then (
+      when part.due_at > pg_catalog.now() then (
         select p.due_at
         from durable.dispatch_queue as p
         where (
@@ -142,4 +148,4 @@ select
     end - pg_catalog.now())
   ) as due_in
 from part
-where part.number > 0;
+where part.step > 0;

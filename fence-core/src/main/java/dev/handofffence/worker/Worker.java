@@ -2,6 +2,7 @@ package dev.handofffence.worker;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
+import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
@@ -84,6 +85,16 @@ public interface Worker extends AutoCloseable {
     Builder schedule(Schedule... schedules);
 
     /**
+     * Replaces the settings of the provider with the same name, for example with limits from a
+     * configuration file. Starting the worker fails with DUR100 if no registered contract uses the
+     * provider. A contract without a declared provider is its own provider.
+     *
+     * @param provider the settings that this worker stores instead of those in its contracts
+     * @return this builder
+     */
+    Builder provider(Provider provider);
+
+    /**
      * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a
      * third of the connection pool.
      *
@@ -120,7 +131,8 @@ public interface Worker extends AutoCloseable {
     Builder name(String name);
 
     /**
-     * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds.
+     * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds. It
+     * returns to the minimum when the worker finds a job that no notification announced.
      *
      * @param min the initial interval: 1 ms to 1 hour
      * @param max the maximum interval: {@code min} to 1 hour

@@ -5,6 +5,7 @@ import static dev.handofffence.flow.FlowFixture.OK;
 import static dev.handofffence.flow.FlowFixture.sending;
 import static dev.handofffence.flow.FlowFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Limit;
@@ -12,28 +13,33 @@ import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.testing.history.FlowHistory;
 import dev.handofffence.worker.Worker;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** All four limits and a pause, with three worker processes that are killed at random. */
 @Tag("slow")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClusterLimitsTest {
 
   @AutoClose private final FlowFixture flow = new FlowFixture();
@@ -46,6 +52,15 @@ class ClusterLimitsTest {
               Provider.named("stripe")
                   .limit(Limit.concurrency(4).andRate(40, PERIOD))
                   .limitPerScope(Limit.concurrency(2).andRate(20, PERIOD)));
+
+  private static final int DAYS = 24;
+  private static final int RATE = 300;
+  private static final WorkContract<String, String> INVOICE =
+      WorkContract.of("invoice", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .leaseDuration(Duration.ofMinutes(5))
+          .provider(
+              Provider.named("mail")
+                  .limit(Limit.concurrency(4).andRate(RATE, Duration.ofDays(DAYS))));
 
   /**
    * A worker process. Its provider alternates between fast and slow, so that each limit is reached.
@@ -66,6 +81,15 @@ class ClusterLimitsTest {
       dispatcher.setPassword(DurableDatabase.PASSWORD);
       Worker.builder(WorkQueue.of(pool))
           .dispatcher(dispatcher)
+          .name("node-" + ProcessHandle.current().pid())
+          .register(
+              sending(
+                  INVOICE,
+                  work -> {
+                    DSL.using(pool, SQLDialect.POSTGRES)
+                        .execute("INSERT INTO public.ledger VALUES (?)", work.scope());
+                    return OK;
+                  }))
           .register(
               sending(
                   CHARGE,
@@ -74,6 +98,7 @@ class ClusterLimitsTest {
                     return OK;
                   }))
           .start();
+      ChildJvm.print("node-" + ProcessHandle.current().pid());
       new CountDownLatch(1).await();
     }
   }
@@ -121,6 +146,71 @@ class ClusterLimitsTest {
     assertThat(scope.maxConcurrency()).isBetween(1, 2);
     assertThat(all.maxPermitsPer(PERIOD)).isBetween(1, 40);
     assertThat(scope.maxPermitsPer(PERIOD)).isBetween(1, 20);
+  }
+
+  /** The test moves the limiter's clock, so the result does not depend on the machine's speed. */
+  @Test
+  void killedWorkers_useNinetyPercentOfTheAllowance_inEqualShares() throws Exception {
+    flow.store.database.execute(
+        "CREATE TABLE public.ledger (scope text); GRANT INSERT ON public.ledger TO PUBLIC");
+    Random random = new Random();
+    List<Integer> killDays = List.of(1 + random.nextInt(8), 9 + random.nextInt(8));
+    System.out.println("Kills on days " + killDays);
+    Map<String, ChildJvm> nodes = new HashMap<>();
+    try {
+      List.of(start(), start(), start()).forEach(node -> nodes.put(node.next(), node));
+      until(
+          () ->
+              count("count(idle_until) FROM durable.worker") == 3
+                  && !flow.provider("mail").isEmpty());
+      WorkRows.of(flow.store.database, INVOICE).inScopes("'s' || n % 3").write(3 * RATE);
+      awaitEmptyBucket();
+      for (int day = 1; day < DAYS; day++) {
+        if (killDays.contains(day)) {
+          passDayWithAKill(nodes);
+        } else {
+          flow.pass(FlowFixture.DAY);
+        }
+        awaitEmptyBucket();
+      }
+    } finally {
+      nodes.values().forEach(ChildJvm::kill);
+    }
+
+    int calls = count("count(*) FROM public.ledger");
+    assertThat(calls).isBetween(RATE * 9 / 10, RATE);
+    for (String scope : List.of("s0", "s1", "s2")) {
+      assertThat(count("count(*) FROM public.ledger WHERE scope = '" + scope + "'"))
+          .isCloseTo(calls / 3, withinPercentage(10));
+    }
+    assertThat(new FlowHistory(flow.store.database.superuser(), false).maxConcurrency())
+        .isEqualTo(4);
+  }
+
+  /** Blocks the provider, kills a worker that has a lease, and waits until its slots are reused. */
+  private void passDayWithAKill(Map<String, ChildJvm> nodes) throws SQLException {
+    String leases = " FROM durable.dispatch JOIN durable.worker ON worker_id = lease_owner";
+    try (CallerSession provider = CallerSession.open(flow.store.database.superuser())) {
+      provider.execute("LOCK public.ledger");
+      flow.pass(FlowFixture.DAY);
+      until(() -> count("count(*)" + leases) == 4);
+      String victim = flow.store.database.queryValue("SELECT display_name" + leases);
+      Objects.requireNonNull(nodes.remove(victim)).kill();
+      flow.store.database.execute(
+          "UPDATE durable.dispatch SET lease_expires_at = now() FROM durable.worker WHERE worker_id = lease_owner AND display_name = '%s'"
+              .formatted(victim));
+      ChildJvm replacement = start();
+      nodes.put(replacement.next(), replacement);
+      until(() -> count("count(*)" + leases + " WHERE display_name <> '" + victim + "'") == 4);
+      provider.commit();
+    }
+  }
+
+  private void awaitEmptyBucket() {
+    until(
+        () ->
+            count("count(*) FROM durable.list_providers() WHERE reason = 'rate_limit'") == 1
+                && count("count(lease_owner) FROM durable.dispatch") == 0);
   }
 
   private ChildJvm start() {

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -144,6 +145,33 @@ class LimitTest {
       assertThat(claims.getAsLong())
           .isLessThan(6 + Duration.ofNanos(System.nanoTime() - startedAt).toSeconds());
     }
+  }
+
+  @Test
+  void saturatedProvider_doesNotDelayAnother() {
+    var saturated = contract().provider(Provider.named("busy").limit(Limit.concurrency(1)));
+    var other = contract().provider(Provider.named("free").limit(Limit.concurrency(1)));
+    WorkRows.of(flow.store.database, saturated).inScopes("'s' || n").write(20);
+    flow.enqueue(other, 10, "a");
+    CountDownLatch otherCalls = new CountDownLatch(10);
+
+    flow.worker(
+            saturated,
+            work -> {
+              otherCalls.await(5, TimeUnit.MINUTES);
+              return OK;
+            })
+        .register(
+            sending(
+                other,
+                work -> {
+                  otherCalls.countDown();
+                  return OK;
+                }))
+        .concurrency(2)
+        .runOnce(11, TIMEOUT);
+
+    assertThat(otherCalls.getCount()).isZero();
   }
 
   @Test

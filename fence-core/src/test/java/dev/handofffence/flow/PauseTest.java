@@ -175,4 +175,18 @@ class PauseTest {
     assertThatThrownBy(() -> new FlowTarget(Optional.empty(), Optional.empty(), Optional.empty()))
         .hasMessageContaining("specify");
   }
+
+  @Test
+  void manyPauses_allApply() {
+    try (FlowFixture own = new FlowFixture()) {
+      var contract = contract();
+      WorkRows.of(own.store.database, contract).inScopes("'s' || n").write(100);
+      own.store.database.execute(
+          "INSERT INTO durable.pause SELECT scope_key, '', '', now(), 'anna', 'unpaid' FROM durable.scope WHERE scope_id <> 's7'");
+      own.operator.pause(FlowTarget.ofContract(contract.name()), AUDIT);
+      assertThat(own.run(contract, OK)).isEmpty();
+      own.operator.resume(FlowTarget.ofContract(contract.name()), AUDIT);
+      assertThat(own.run(contract, OK)).containsExactly("s7");
+    }
+  }
 }

@@ -13,6 +13,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
@@ -185,6 +186,32 @@ class ScheduleTest {
     assertThat(calls).extracting(Call::payload).containsExactly("other");
     assertThatThrownBy(() -> queue.schedule(daily("a")))
         .hasMessageContaining(Problem.SCOPE_DISABLED.code());
+  }
+
+  @Test
+  void worker_pollsForSchedulesOnlyIfOneExists() {
+    // Without this privilege, the poll for due schedules fails.
+    store.database.execute(
+        "REVOKE SELECT ON durable.schedule_queue FROM %1$s; GRANT SELECT (due_at) ON durable.schedule_queue TO %1$s"
+            .formatted(DurableDatabase.DISPATCHER));
+    run();
+    try (Worker worker = worker().start()) {
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () ->
+                  store
+                      .database
+                      .queryValue("SELECT count(idle_until) FROM durable.worker")
+                      .equals("1"));
+      assertThat(worker.health().problem()).isEmpty();
+
+      store.database.execute(
+          "GRANT SELECT ON durable.schedule_queue TO " + DurableDatabase.DISPATCHER);
+      queue.schedule(daily("a"));
+      passDays(1);
+      await().atMost(TIMEOUT).until(() -> calls.size() == 1);
+    }
   }
 
   @Test

@@ -66,6 +66,10 @@ final class ClaimSql {
 
   static final ArrayTable<PartitionCursor> PARTITIONS =
       new ArrayTable<>(List.of(CONTRACT_KEY, SCOPE_KEY, RANK, START));
+
+  /** The contract name of each partition, so that flow control need not read it. */
+  static final Param<String[]> CONTRACT_NAMES = param("contract_names", SQLDataType.CLOB.array());
+
   static final Param<UUID> OWNER = param("owner", SQLDataType.UUID);
   static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
   static final Param<Integer> PARTITION_LIMIT = param("partition_limit", SQLDataType.INTEGER);
@@ -95,15 +99,14 @@ final class ClaimSql {
           select(ALLOT_CLAIMS.fields())
               .from(
                   ALLOT_CLAIMS.call(
-                      CONTRACT_KEY.parameter(), SCOPE_KEY.parameter(), LIMIT, PARTITION_LIMIT)));
+                      CONTRACT_NAMES, SCOPE_KEY.parameter(), LIMIT, PARTITION_LIMIT)));
 
   static final Statement CLAIM = claim();
 
   /** Consumes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
   static final Statement CHARGE =
       Statement.of(
-          select(StoreSql.call("charge_claims", CONTRACT_KEY.parameter()))
-              .where(QUOTAS.isNotNull()));
+          select(StoreSql.call("charge_claims", CONTRACT_NAMES)).where(QUOTAS.isNotNull()));
 
   private ClaimSql() {}
 

@@ -33,7 +33,8 @@ public final class DispatchPoller {
       new Partition(Long.MAX_VALUE, Long.MAX_VALUE, Short.MAX_VALUE);
 
   private static final Script POLL = Script.of(StoreSql.READ, PollSql.ENTER, PollSql.POLL);
-  private static final Script OVERDUE = Script.of(PollSql.ENTER, PollSql.OVERDUE);
+  private static final Script OVERDUE =
+      Script.of(PollSql.ENTER, PollSql.OVERDUE, PollSql.ANY_SCHEDULE);
 
   private final StoreIdentity store;
   private final ContractTable contracts;
@@ -44,6 +45,8 @@ public final class DispatchPoller {
 
   /** The partition after which the next backward scan resumes. */
   private Partition cursor = END;
+
+  private volatile boolean hasSchedules;
 
   /**
    * Creates a poller.
@@ -149,9 +152,9 @@ public final class DispatchPoller {
   /** Returns the overdue jobs of the active epoch, for {@link LostLeases} to recover. */
   public List<LostLease> overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
-    return new RoundTrip()
-        .add(OVERDUE, binds)
-        .executePrepared(dispatcher)
+    Results results = new RoundTrip().add(OVERDUE, binds).executePrepared(dispatcher);
+    hasSchedules = !results.of(PollSql.ANY_SCHEDULE).isEmpty();
+    return results
         .of(PollSql.OVERDUE)
         .map(
             row ->
@@ -159,5 +162,10 @@ public final class DispatchPoller {
                     row.get(DISPATCH_QUEUE.SCOPE_KEY),
                     row.get(DISPATCH_QUEUE.WORK_ID),
                     row.get(DISPATCH_QUEUE.LEASE_GENERATION)));
+  }
+
+  /** Whether the store had a schedule at the last call of {@link #overdue}. Thread-safe. */
+  public boolean hasSchedules() {
+    return hasSchedules;
   }
 }

@@ -68,6 +68,7 @@ public final class Leases {
   private final StoreIdentity store;
   private final UUID owner;
   private final ServerMonitor server = new ServerMonitor();
+  private final ContractTable contracts = new ContractTable();
 
   /** Caches scope ids by key. The mapping never changes. */
   private final Map<Long, String> scopeIds = new ConcurrentHashMap<>();
@@ -97,6 +98,7 @@ public final class Leases {
     Binds binds =
         ClaimSql.PARTITIONS
             .bind(binds(scopeKeys), cursors)
+            .set(ClaimSql.CONTRACT_NAMES, contractNames(runtime, cursors))
             .set(ClaimSql.UNCACHED_SCOPES, uncached)
             .set(ClaimSql.PARTITION_LIMIT, partitionLimit)
             .set(ClaimSql.LIMIT, limit);
@@ -124,6 +126,20 @@ public final class Leases {
 
   public ServerMonitor server() {
     return server;
+  }
+
+  public ContractTable contracts() {
+    return contracts;
+  }
+
+  /** Needs no query in a worker, whose poll has cached the contracts. */
+  private String[] contractNames(Connection runtime, List<PartitionCursor> cursors)
+      throws SQLException {
+    List<Long> keys = cursors.stream().map(c -> c.partition().contractKey()).toList();
+    contracts.read(runtime, keys);
+    return keys.stream()
+        .map(key -> Objects.requireNonNull(contracts.find(key)).name())
+        .toArray(String[]::new);
   }
 
   private void cacheScopeIds(Rows rows, Map<Long, String> scopes) {

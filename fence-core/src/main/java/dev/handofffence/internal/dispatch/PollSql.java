@@ -1,6 +1,7 @@
 package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.SCHEDULE_QUEUE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.any;
@@ -11,7 +12,6 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.withRecursive;
 
@@ -22,10 +22,12 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
+import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
-import org.jooq.DataType;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Record6;
+import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
@@ -42,16 +44,22 @@ final class PollSql {
   private static final DispatchQueue P = DISPATCH_QUEUE.as("p");
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
 
-  static final Field<Long> CONTRACT_KEY = partition("contract_key", SQLDataType.BIGINT);
-  static final Field<Long> SCOPE_KEY = partition("scope_key", SQLDataType.BIGINT);
-  static final Field<Short> RANK = partition("rank", SQLDataType.SMALLINT);
-  private static final Field<Instant> LAST_DUE = partition("last_due", SQLDataType.INSTANT);
-  static final Field<Boolean> SUPPORTED = partition("supported", SQLDataType.BOOLEAN);
+  private static final Field<Boolean> IS_SUPPORTED = named("supported", SQLDataType.BOOLEAN);
+  private static final Field<Integer> STEP = named("step", SQLDataType.INTEGER);
+
+  /** Declares the recursive CTE's columns, which its recursive term refers to. */
+  private static final CommonTableExpression<?> PART = name("part").as(start());
+
+  static final Field<Long> CONTRACT_KEY = column(PART, P.CONTRACT_KEY);
+  static final Field<Long> SCOPE_KEY = column(PART, P.SCOPE_KEY);
+  static final Field<Short> RANK = column(PART, P.RANK);
+  private static final Field<Instant> LAST_DUE = column(PART, P.DUE_AT);
+  static final Field<Boolean> SUPPORTED = column(PART, IS_SUPPORTED);
 
   /** Seconds until the partition's first job is due; zero or negative if it already is. */
   static final Field<Double> DUE_IN = named("due_in", SQLDataType.DOUBLE);
 
-  private static final Field<Integer> NUMBER = partition("number", SQLDataType.INTEGER);
+  private static final Field<Integer> NUMBER = column(PART, STEP);
 
   /** Forces index plans, regardless of table statistics. */
   static final Statement ENTER = Statement.of(select(StoreSql.plansByKeys()));
@@ -68,7 +76,28 @@ final class PollSql {
   /** Returns expired leases and ready jobs that missed a deadline. */
   static final Statement OVERDUE = overdue();
 
+  /**
+   * Returns a row if a schedule exists. Scans backward, because those of disabled scopes stay due.
+   */
+  static final Statement ANY_SCHEDULE =
+      Statement.ofRows(
+          select(inline(true))
+              .from(SCHEDULE_QUEUE)
+              .orderBy(SCHEDULE_QUEUE.DUE_AT.desc())
+              .limit(inline(1)));
+
   private PollSql() {}
+
+  /** The non-recursive term: the partition after which the scan starts. */
+  private static Select<Record6<Long, Long, Short, Instant, Boolean, Integer>> start() {
+    return select(
+        AFTER_CONTRACT.as(P.CONTRACT_KEY),
+        AFTER_SCOPE.as(P.SCOPE_KEY),
+        AFTER_RANK.cast(SQLDataType.SMALLINT).as(P.RANK),
+        inline(null, SQLDataType.INSTANT).as(P.DUE_AT),
+        inline(true).as(IS_SUPPORTED),
+        inline(0).as(STEP));
+  }
 
   private static Statement poll() {
     Table<?> next =
@@ -98,16 +127,9 @@ final class PollSql {
                 .limit(inline(1)));
     return Statement.ofRows(
         withRecursive(
-                name("part")
-                    .fields("contract_key", "scope_key", "rank", "last_due", "supported", "number")
+                PART.getUnqualifiedName()
                     .as(
-                        select(
-                                AFTER_CONTRACT,
-                                AFTER_SCOPE,
-                                AFTER_RANK.cast(SQLDataType.SMALLINT),
-                                inline(null, SQLDataType.INSTANT),
-                                inline(true),
-                                inline(0))
+                        start()
                             .unionAll(
                                 select(
                                         contract,
@@ -116,7 +138,7 @@ final class PollSql {
                                         column(next, P.DUE_AT),
                                         field(contract.eq(any(SUPPORTED_CONTRACTS))),
                                         NUMBER.plus(inline(1)))
-                                    .from(table(name("part")), lateral(next))
+                                    .from(PART, lateral(next))
                                     .where(NUMBER.lt(LIMIT)))))
             .select(
                 CONTRACT_KEY,
@@ -124,7 +146,7 @@ final class PollSql {
                 RANK,
                 SUPPORTED,
                 Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), first).otherwise(NOW)).as(DUE_IN))
-            .from(table(name("part")))
+            .from(PART)
             .where(NUMBER.gt(inline(0))));
   }
 
@@ -150,9 +172,5 @@ final class PollSql {
 
   private static Condition isReady(DispatchQueue row) {
     return row.STATE.eq(inline(DispatchState.ready)).and(row.EPOCH_NO.eq(StoreSql.epochNo()));
-  }
-
-  private static <T> Field<T> partition(String column, DataType<T> type) {
-    return field(name("part", column), type);
   }
 }

@@ -49,6 +49,10 @@ public final class Scheduler {
     this.templates = declared.stream().map(this::encode).toList();
   }
 
+  public boolean hasDeclarations() {
+    return !declared.isEmpty();
+  }
+
   private NewWork encode(Schedule schedule) {
     WorkContract<?, ?> wanted = schedule.template().contract();
     WorkContract<?, ?> registered = contracts.get(wanted.name());

@@ -136,6 +136,20 @@ final class Claimer {
     }
   }
 
+  /** Whether this worker declares a schedule, or {@link #recover} has seen one. Thread-safe. */
+  boolean hasSchedules() {
+    return dispatch.hasSchedules() || engine.context().config().scheduler().hasDeclarations();
+  }
+
+  /** Looks for schedules before the first claim, at no extra round trip if there are none. */
+  boolean findSchedules() throws SQLException {
+    recover();
+    if (hasSchedules()) {
+      nextRecoveryAt = System.nanoTime(); // a missed run may already be past its idempotency window
+    }
+    return hasSchedules();
+  }
+
   void awaitCapacity() {
     attempts.awaitCapacity(needsSlot, SLOT_WAIT_NANOS);
   }

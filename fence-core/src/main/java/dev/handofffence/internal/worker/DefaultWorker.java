@@ -64,6 +64,9 @@ final class DefaultWorker implements Worker {
   /** Consecutive claims without an empty poll or a long wait. Confined to the claim thread. */
   private int streak;
 
+  /** Whether a notification ended the last wait. Confined to the claim thread. */
+  private boolean followsNotification;
+
   private long claimedAt = System.nanoTime();
 
   private DefaultWorker(WorkerContext context) {
@@ -95,7 +98,10 @@ final class DefaultWorker implements Worker {
             "schedules",
             "Firing schedules",
             new ScheduleTask(
-                config, engine.connections(), () -> mayClaim() && !isDraining(), this::wake),
+                config,
+                engine.connections(),
+                () -> claimer.hasSchedules() && mayClaim() && !isDraining(),
+                this::wake),
             () -> {});
     this.polling =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
@@ -133,6 +139,8 @@ final class DefaultWorker implements Worker {
     if (isNotified) {
       isNotified = false;
       claimer.expectWork();
+      followsNotification = true;
+      resetPollInterval();
     }
     Found found = claimer.claim(Integer.MAX_VALUE);
     hasPolled = true;
@@ -140,6 +148,7 @@ final class DefaultWorker implements Worker {
     if (found == Found.NOTHING) {
       idleAt = System.nanoTime();
       isIdle = true;
+      followsNotification = false;
       long pause = Math.min(polling.next(), claimer.nanosUntilNextDue());
       if (pause > BUSY_NANOS) {
         engine.connections().releaseBorrowed();
@@ -147,11 +156,18 @@ final class DefaultWorker implements Worker {
       return context.attempts().hasPrefetched() ? Math.min(pause, Claimer.SLOT_WAIT_NANOS) : pause;
     }
     isIdle = false;
-    polling.reset();
+    resetPollInterval();
     if (found == Found.NO_CAPACITY) {
       claimer.awaitCapacity();
     }
     return 0;
+  }
+
+  /** While notifications announce the jobs, frequent polls would only race the notified workers. */
+  private void resetPollInterval() {
+    if (!followsNotification || !heartbeat.requestsNotifications()) {
+      polling.reset();
+    }
   }
 
   private void trackLoad(Found found) {

@@ -53,11 +53,10 @@ final class Heartbeat {
 
   private volatile boolean registered;
   private volatile boolean drainRequested;
+  private volatile boolean isNotified;
 
   /** This and the following fields are confined to the loop's thread. */
   private long nextHeartbeatAt = System.nanoTime();
-
-  private boolean isNotified;
 
   /** When the last heartbeat was sent. Notifications stop once its TTL has elapsed. */
   private long lastHeartbeatAt = System.nanoTime();
@@ -105,6 +104,10 @@ final class Heartbeat {
     return registered;
   }
 
+  boolean requestsNotifications() {
+    return isNotified;
+  }
+
   boolean drainRequested() {
     return drainRequested;
   }
@@ -144,14 +147,16 @@ final class Heartbeat {
     nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
     boolean wasNotified = isNotified && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
     boolean changed =
-        !registered || drainRequested != result.drainRequested() || (notify && !wasNotified);
+        !registered
+            || drainRequested != result.drainRequested()
+            || (notify ? !wasNotified : isNotified);
     lastHeartbeatAt = sentAt;
     registered = true;
     drainRequested = result.drainRequested();
     isNotified = notify;
     warnIfPrivileged();
     if (changed) {
-      onWake.run(); // jobs enqueued before this heartbeat sent no notification
+      onWake.run(); // enqueues before or after this heartbeat send no notification
     }
   }
 

@@ -17,7 +17,7 @@ final class Registrations {
   private final List<Key> reconciled;
   private final Map<String, Provider> providers = new HashMap<>();
 
-  Registrations(Collection<Registration<?, ?>> registered) {
+  Registrations(Collection<Registration<?, ?>> registered, Collection<Provider> replacements) {
     Map<Key, Registration<?, ?>> contracts = new HashMap<>();
     for (Registration<?, ?> contract : registered) {
       contract
@@ -34,6 +34,25 @@ final class Registrations {
             .filter(entry -> isReconciled(entry.getValue()))
             .map(Map.Entry::getKey)
             .toList();
+    replacements.forEach(this::replaceProvider);
+  }
+
+  private void replaceProvider(Provider provider) {
+    List<String> members =
+        names().stream().filter(name -> providerName(name).equals(provider.name())).toList();
+    if (members.isEmpty()) {
+      throw Arguments.invalid(
+          "no registered contract uses provider %s; use one of %s"
+              .formatted(
+                  provider.name(),
+                  names().stream().map(this::providerName).distinct().sorted().toList()));
+    }
+    members.forEach(contract -> providers.put(contract, provider));
+  }
+
+  private String providerName(String contract) {
+    Provider declared = providers.get(contract);
+    return declared == null ? contract : declared.name();
   }
 
   private void addProvider(String contract, Provider provider) {

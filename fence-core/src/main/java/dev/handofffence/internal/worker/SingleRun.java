@@ -69,7 +69,9 @@ final class SingleRun {
       throws SQLException {
     long endsAt = System.nanoTime() + maxTime.toNanos();
     engine.open();
-    fireSchedules(engine, () -> shouldContinue(engine, cancellation, endsAt));
+    if (shouldContinue(engine, cancellation, endsAt) && claimer.findSchedules()) {
+      fireSchedules(engine, () -> shouldContinue(engine, cancellation, endsAt));
+    }
     Found found = Found.WORK;
     for (int left = maxJobs;
         left > 0 && found != Found.NOTHING && shouldContinue(engine, cancellation, endsAt);

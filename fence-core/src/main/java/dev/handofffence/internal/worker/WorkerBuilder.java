@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
@@ -32,6 +33,7 @@ public final class WorkerBuilder implements Worker.Builder {
   private final QueueContext queueContext;
   private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
   private final Map<String, Schedule> schedules = new LinkedHashMap<>();
+  private final Map<String, Provider> providers = new LinkedHashMap<>();
   private DataSource dispatcher;
   private int concurrency;
   private @Nullable Executor threadPool;
@@ -87,6 +89,12 @@ public final class WorkerBuilder implements Worker.Builder {
         throw Arguments.invalid("schedule " + schedule.name() + " is declared twice; rename one");
       }
     }
+    return changed();
+  }
+
+  @Override
+  public Worker.Builder provider(Provider provider) {
+    providers.put(provider.name(), provider);
     return changed();
   }
 
@@ -191,7 +199,7 @@ public final class WorkerBuilder implements Worker.Builder {
             queueContext,
             queueContext.store(),
             dispatcher,
-            new Registrations(contracts.values()),
+            new Registrations(contracts.values(), providers.values()),
             new Scheduler(
                 queueContext,
                 contracts.values().stream()

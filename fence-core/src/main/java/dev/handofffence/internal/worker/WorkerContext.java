@@ -27,13 +27,14 @@ record WorkerContext(
   static WorkerContext of(WorkerConfig config) {
     Executor executor = config.threadPool();
     Events events = new Events(config.queue().listener());
+    Leases leases = new Leases(config.store(), config.workerId());
     return new WorkerContext(
         config,
         new Attempts(config.concurrency(), executor),
         new ActiveReconciliations(config.concurrency()),
         new Invoker(config, events),
-        new Leases(config.store(), config.workerId()),
-        new ContractTable(),
+        leases,
+        leases.contracts(),
         executor,
         Threads.pool("signal"),
         events);

@@ -10,6 +10,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -19,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Plans cached for an empty store must stay efficient with 100,000 rows in other partitions, rows
@@ -108,30 +112,35 @@ class PlansTest {
   }
 
   /** Measures single-job claims, the worst case, against the pages of a job without a handoff. */
-  @Test
-  void flowControl_costsAnOrdinaryJobAtMostFivePercent() throws SQLException {
+  @ParameterizedTest
+  @ValueSource(ints = {1, BATCH})
+  void flowControl_costsAnOrdinaryJobAtMostFivePercent(int partitions) throws SQLException {
     try (Store store = new Store();
         PageCounter steps = new PageCounter(store)) {
-      WorkRows.of(store.database, accepted).in(Store.SCOPE).write(2_000);
+      for (int i = 0; i < partitions; i++) {
+        WorkRows.of(store.database, Store.definition(ProviderSafety.IDEMPOTENT))
+            .in("tenant-" + i)
+            .write(2_000 / partitions);
+      }
       List<PartitionCursor> backlog = Partitions.of(store.database);
-      int unused = steps.oneJob(backlog);
+      Map<String, Integer> pages = new TreeMap<>();
+      pages.put("unused", steps.oneJob(backlog));
       store
           .worker(
               others.provider(Provider.named("other").limit(Limit.concurrency(1))),
               work -> WorkExit.succeeded(""))
           .runOnce(1, Duration.ofMinutes(5));
-      int usedByOthers = steps.oneJob(backlog);
-      store.database.execute(
-          """
-      CREATE OR REPLACE FUNCTION durable.allot_claims(contracts bigint[], scopes bigint[], max_jobs integer, max_per_partition integer)
-      RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8) LANGUAGE plpgsql AS 'BEGIN END'
-      """);
+      pages.put("unrelated provider", steps.oneJob(backlog));
+      store.operator().pause(FlowTarget.ofProvider("other"), AuditInfo.reason("outage"));
+      store.operator().pause(FlowTarget.ofScope(Store.SCOPE), AuditInfo.reason("review"));
+      pages.put("unrelated provider and pauses", steps.oneJob(backlog));
+      String allot =
+          store.database.queryValue("SELECT pg_get_functiondef('durable.allot_claims'::regproc)");
+      store.database.execute(allot.replaceFirst("BEGIN", "BEGIN RETURN;"));
       int without = steps.oneJob(backlog);
 
-      System.out.printf(
-          "Pages per job: %d without flow control, %d unused, %d used by others%n",
-          without, unused, usedByOthers);
-      assertThat(Math.max(unused, usedByOthers) * 100).isLessThanOrEqualTo(without * 105);
+      System.out.printf("Pages per job: %d without flow control, %s%n", without, pages);
+      assertThat(pages.values()).allMatch(each -> each * 100 <= without * 105);
     }
   }
 

@@ -7,6 +7,10 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
@@ -15,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** The actions on jobs, in display order. */
 enum Action {
   RETRY("Retry now", "Retry jobs"),
+  RESCHEDULE("Reschedule", "Reschedule jobs"),
   APPLIED("The effect happened", "The effects happened"),
   NOT_APPLIED("The effect did not happen", "The effects did not happen"),
   REJECTED("The provider rejected it", "The provider rejected them"),
@@ -49,11 +54,17 @@ enum Action {
    * Executes the action.
    *
    * @param result the provider's result, or null if it is unknown
+   * @param runAt the value of {@link #timeField}
    */
   CommandResult execute(
-      WorkOperator operator, WorkFilter filter, @Nullable String result, AuditInfo audit) {
+      WorkOperator operator,
+      WorkFilter filter,
+      @Nullable String result,
+      String runAt,
+      AuditInfo audit) {
     return switch (this) {
       case RETRY -> operator.retry(filter, audit);
+      case RESCHEDULE -> operator.reschedule(filter, parseTime(runAt).orElseThrow(), audit);
       case APPLIED -> operator.resolve(filter, Evidence.applied(result), audit);
       case NOT_APPLIED -> operator.resolve(filter, Evidence.notApplied(), audit);
       case REJECTED -> operator.resolve(filter, Evidence.rejected("rejected"), audit);
@@ -65,6 +76,7 @@ enum Action {
   String consequence(WorkView work) {
     return switch (this) {
       case RETRY -> "The job runs again with the same provider key. " + repetition(work);
+      case RESCHEDULE -> "Moves the next attempt to the time that you enter.";
       case APPLIED -> "Marks the job as succeeded without calling the provider.";
       case NOT_APPLIED ->
           "Choose this only if no earlier call can still reach the provider. "
@@ -77,6 +89,26 @@ enum Action {
               ? "Requests cancellation. The job finishes once its outcome is known."
               : "Cancels the job immediately without calling the provider.";
     };
+  }
+
+  /** CSS shows this field only while {@link #RESCHEDULE} is selected. */
+  static Html timeField(String value) {
+    return Html.of(
+        "<label class=\"run-at\">New start time (UTC)<input type=\"datetime-local\" name=\"runAt\" value=\"{}\"></label>",
+        value);
+  }
+
+  /** Whether the action lacks a valid time that it needs. */
+  boolean lacksTime(String runAt) {
+    return this == RESCHEDULE && parseTime(runAt).isEmpty();
+  }
+
+  private static Optional<Instant> parseTime(String text) {
+    try {
+      return Optional.of(LocalDateTime.parse(text).toInstant(ZoneOffset.UTC));
+    } catch (DateTimeParseException e) {
+      return Optional.empty();
+    }
   }
 
   private static String repetition(WorkView work) {

@@ -24,10 +24,12 @@ final class BulkActionPage {
 
   private final PageContext context;
   private final Selection selection;
+  private final String runAt;
 
   BulkActionPage(PageContext context) {
     this.context = context;
     this.selection = Selection.of(context.request());
+    this.runAt = context.field("runAt");
   }
 
   static Html checkbox(WorkView work) {
@@ -66,7 +68,7 @@ final class BulkActionPage {
         <form class="actions" id="actions" method="post" action="{}">
         <fieldset><legend>Bulk action</legend>
         {}{}{}</fieldset>
-        <label>Reason<input name="reason" required maxlength="2000"></label>
+        {}<label>Reason<input name="reason" required maxlength="2000"></label>
         <div class="buttons"><button class="strong" name="rows" value="selected">Preview selected jobs</button>{}</div>
         </form>
         """,
@@ -74,6 +76,7 @@ final class BulkActionPage {
         selection.hidden(),
         context.token(subject()),
         actions,
+        Action.timeField(""),
         selection.isEmpty() ? Html.EMPTY : Html.of("<button>Preview all matches</button>"));
   }
 
@@ -82,7 +85,7 @@ final class BulkActionPage {
   }
 
   private String subject(Action action, String jobs) {
-    return "confirm " + selection.query() + " " + action.value() + " " + jobs;
+    return "confirm " + selection.query() + " " + action.value() + " " + runAt + " " + jobs;
   }
 
   ConsoleResponse submit() {
@@ -94,12 +97,14 @@ final class BulkActionPage {
             .tokens()
             .isValid(request, jobs.isPresent() ? subject(action.get(), jobs.get()) : subject())) {
       return Messages.of(request, 403, Messages.STALE_FORM);
+    } else if (action.get().lacksTime(runAt)) {
+      return Messages.of(request, 400, Messages.TIME_REQUIRED);
     }
     AuditInfo audit = context.audit();
     WorkOperator operator = context.operator();
     if (jobs.isPresent()) {
       WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
-      return done(action.get().execute(operator, previewed, null, audit));
+      return done(action.get().execute(operator, previewed, null, runAt, audit));
     }
     WorkFilter filter =
         selection.isEmpty() || request.parameter("rows").isPresent()
@@ -112,7 +117,8 @@ final class BulkActionPage {
           "Preview",
           Html.of("{}{}", Layout.notice("bad", "Select at least one job."), back()));
     }
-    return preview(action.get(), action.get().execute(operator.dryRun(), filter, null, audit));
+    return preview(
+        action.get(), action.get().execute(operator.dryRun(), filter, null, runAt, audit));
   }
 
   private Html confirmation(Action action, String jobs) {
@@ -126,6 +132,7 @@ final class BulkActionPage {
             """
                 <form class="actions" method="post" action="{}">
                 {}{}
+                <input type="hidden" name="runAt" value="{}">
                 <input type="hidden" name="jobs" value="{}">
                 <input type="hidden" name="action" value="{}">
                 <input type="hidden" name="reason" value="{}">
@@ -135,6 +142,7 @@ final class BulkActionPage {
             context.path("/work"),
             selection.hidden(),
             context.token(subject(action, jobs)),
+            runAt,
             jobs,
             action.value(),
             context.request().parameter("reason").orElse(""),
@@ -156,11 +164,12 @@ final class BulkActionPage {
         "Preview",
         Html.of(
             """
-            <section><h2>{}: {}</h2><dl>{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}</section>
+            <section><h2>{}: {}</h2><dl>{}{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}</section>
             {}{}""",
             action.bulkLabel(),
             Labels.count(outcome.changed(), "job would change", "jobs would change"),
             selection.described(),
+            action == Action.RESCHEDULE ? Layout.fact("New start time (UTC)", runAt) : Html.EMPTY,
             context.request().parameter("reason").orElse(""),
             counts,
             confirmation(action, PreviewedJobs.encode(outcome.preview().jobs())),

@@ -9,6 +9,9 @@ final class Messages {
       "This form has expired or is invalid. Reload the page and try again. If the error persists,"
           + " make sure that all console processes use the same secret.";
 
+  static final String TIME_REQUIRED =
+      "Not applied: enter the new start time in UTC, such as 2030-01-31T09:00.";
+
   private Messages() {}
 
   static ConsoleResponse of(ConsoleRequest request, int status, String text) {

@@ -144,7 +144,7 @@ final class WorkPage {
         {}<input type="hidden" name="revision" value="{}">
         <fieldset><legend class="sr-only">Choose one</legend>
         {}</fieldset>
-        {}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
+        {}{}<label>Reason<input name="reason" value="{}" required maxlength="2000"></label>
         <button class="strong">Apply</button>
         </form>
         """,
@@ -153,6 +153,7 @@ final class WorkPage {
         work.revision(),
         choices,
         resultField(work.resultFormat()),
+        work.state() == WorkState.READY ? Action.timeField(submitted("runAt")) : Html.EMPTY,
         submitted("reason"));
   }
 
@@ -183,7 +184,12 @@ final class WorkPage {
     WorkFilter one = WorkFilter.byId(work.workId()).withScope(work.scope());
     String result = work.resultFormat().equals("none") ? null : "0"; // valid as text and JSON
     CommandResult outcome =
-        action.execute(context.operator().dryRun(), one, result, AuditInfo.reason("-").actor("-"));
+        action.execute(
+            context.operator().dryRun(),
+            one,
+            result,
+            "2000-01-01T00:00",
+            AuditInfo.reason("-").actor("-"));
     return outcome.refused().keySet().stream().findAny();
   }
 
@@ -221,6 +227,8 @@ final class WorkPage {
     Optional<Action> action = request.parameter("action").flatMap(Action::of);
     if (!context.tokens().isValid(request, subject(id, revision)) || action.isEmpty()) {
       return Messages.of(request, 403, Messages.STALE_FORM);
+    } else if (action.get().lacksTime(context.field("runAt"))) {
+      return show(400, Layout.notice("bad", Messages.TIME_REQUIRED));
     }
     WorkOperator operator = context.operator();
     CommandResult outcome =
@@ -230,6 +238,7 @@ final class WorkPage {
                 operator,
                 WorkFilter.byId(UUID.fromString(id)).withRevision(Long.parseLong(revision)),
                 request.parameter("result").orElse(null),
+                context.field("runAt"),
                 context.audit());
     if (outcome.changed() == 1) {
       return ConsoleResponse.redirect(context.path(PATH + id) + "?done=1");

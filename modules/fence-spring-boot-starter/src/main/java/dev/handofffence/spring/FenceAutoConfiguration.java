@@ -124,6 +124,9 @@ class FenceAutoConfiguration {
             .schedule(schedules.stream().toArray(Schedule[]::new))
             .drainTimeout(shutdown.drain())
             .stopTimeout(shutdown.stop());
+    properties
+        .providers()
+        .forEach((name, limits) -> worker.provider(limits.applyTo(name, executors.values())));
     WorkerSettings settings = properties.worker();
     Optional.ofNullable(settings.concurrency()).ifPresent(worker::concurrency);
     Optional.ofNullable(settings.name()).ifPresent(worker::name);

@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -16,6 +17,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param datasource Name of the DataSource bean to use if there are several candidates.
  * @param storeId Expected store ID. Startup fails if the database contains a different store.
  * @param epoch Expected epoch. Defaults to the epoch that is active at startup.
+ * @param providers Limits by provider name, which replace those declared in the code.
  */
 @ConfigurationProperties("fence")
 record FenceProperties(
@@ -27,6 +29,7 @@ record FenceProperties(
     @Nullable UUID epoch,
     @DefaultValue WorkerSettings worker,
     @DefaultValue HandoffSettings handoff,
+    @DefaultValue Map<String, ProviderSettings> providers,
     @DefaultValue Tracing tracing,
     @Nullable Credentials owner,
     @Nullable Credentials dispatcher,

@@ -1,0 +1,152 @@
+package dev.handofffence.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.PostgresCluster;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Restores a backup that lacks runs which have already reached the provider. */
+@Tag("slow")
+class ScheduleRestoreTest {
+
+  private static final Duration DAY = Duration.ofDays(1);
+
+  @AutoClose
+  private final PostgresCluster primary = PostgresCluster.startPrimary(Map.of("fsync", "off"));
+
+  private final Instant first = Instant.now().plus(Duration.ofHours(12));
+  private final List<Billing> executors =
+      Stream.of(
+              ProviderSafety.PROVIDER_KEYED,
+              ProviderSafety.RECONCILE_BEFORE_RETRY,
+              ProviderSafety.MANUAL_RESOLUTION)
+          .map(Billing::new)
+          .toList();
+
+  /** An executor with its provider's ledger. Only a keyed provider deduplicates. */
+  private record Billing(WorkContract<String, String> contract, List<String> ledger, Set<UUID> keys)
+      implements WorkExecutor<String, String>, WorkReconciler<String, String> {
+    Billing(ProviderSafety safety) {
+      this(Store.definition(safety), new CopyOnWriteArrayList<>(), ConcurrentHashMap.newKeySet());
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true)
+          .thenSend(
+              key -> {
+                if (keys.add(work.providerKey())
+                    || contract.providerSafety() != ProviderSafety.PROVIDER_KEYED) {
+                  ledger.add(work.key());
+                }
+                return "charged";
+              });
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      return keys.contains(work.providerKey())
+          ? Evidence.applied("charged")
+          : Evidence.notApplied();
+    }
+  }
+
+  @Test
+  void dumpAndBaseBackup_giveOneEffectPerPlannedTime() {
+    primary.run("psql", "-c", "CREATE USER shop");
+    primary.run("createdb", "--owner=shop", "shop");
+    primary.run("createdb", "--owner=shop", "restored");
+    DataSource original = primary.dataSource("shop", "shop");
+    WorkStore.of(original).deploy();
+    for (Billing each : executors) {
+      WorkQueue.of(original)
+          .schedule(
+              Schedule.every(each.contract.name(), DAY, each.contract, "plan")
+                  .startingAt(first)
+                  .catchUp(Schedule.CatchUp.ALL));
+    }
+    passDays(original, 2);
+    primary.run("pg_dump", "--dbname=shop", "--format=custom", "--file=shop.dump");
+    try (PostgresCluster backup = primary.startStandby(Map.of())) {
+      backup.promote();
+      run(original);
+      assertEffects(2);
+
+      primary.run("pg_restore", "--dbname=restored", "shop.dump");
+      recover(primary.dataSource("restored", "shop"));
+
+      DataSource restored = backup.dataSource("shop", "shop");
+      recover(restored);
+      sql(restored, "UPDATE durable.failover SET detected_at = detected_at - interval '24 hours'");
+      passDays(restored, 1);
+      run(restored);
+      assertEffects(3);
+    }
+  }
+
+  private void recover(DataSource restored) {
+    WorkOperator operator = WorkOperator.of(restored);
+    assertThat(operator.list(WorkFilter.all(), 10)).isEmpty();
+    run(restored);
+    sql(restored, "UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at > now()");
+    run(restored);
+
+    assertEffects(2);
+    assertThat(operator.list(WorkFilter.byState(WorkState.SUCCEEDED), 10)).hasSize(4);
+    assertThat(operator.list(WorkFilter.byState(WorkState.SUSPENDED), 10))
+        .hasSize(2)
+        .allMatch(job -> job.providerSafety() == ProviderSafety.MANUAL_RESOLUTION);
+  }
+
+  private void assertEffects(int runs) {
+    executors.forEach(each -> assertThat(each.ledger).hasSize(runs).doesNotHaveDuplicates());
+  }
+
+  private void run(DataSource database) {
+    Worker.Builder worker = Worker.builder(WorkQueue.of(database));
+    executors.forEach(worker::register);
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
+  }
+
+  private static void passDays(DataSource database, int days) {
+    sql(
+        database,
+        "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"
+            .formatted(24 * days));
+  }
+
+  private static void sql(DataSource database, String text) {
+    DSL.using(database, SQLDialect.POSTGRES).execute(text);
+  }
+}

@@ -1,0 +1,132 @@
+package dev.handofffence.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.worker.RunResult;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The console explains why a job waits, and lets an operator end or move the wait. */
+class WaitingJobsTest {
+
+  @AutoClose private final ConsoleFixture console = new ConsoleFixture();
+
+  @Test
+  void reschedule_movesOneJobOrAllMatches() {
+    String page = enqueue(ConsoleFixture.CHARGE, "order-1");
+    Map<String, String> form = ConsoleFixture.form(console.get("anna", page));
+    form.putAll(Map.of("action", "reschedule", "reason", "customer asked", "runAt", "tomorrow"));
+    assertThat(console.post("anna", page, form).body())
+        .contains(
+            "enter the new start time", "customer asked", "value=\"reschedule\" required checked");
+    form.put("runAt", "2999-01-31T09:00");
+    assertThat(console.post("vera", page, form).statusCode()).isEqualTo(403);
+    console.post("anna", page, form);
+    assertThat(jobsDueAt("2999-01-31 09:00Z")).isEqualTo("1");
+    assertThat(console.get("vera", page).body()).contains("Rescheduled", "anna: customer asked");
+
+    enqueue(ConsoleFixture.CHARGE, "order-2");
+    enqueue(ConsoleFixture.CHARGE, "order-3");
+    form = ConsoleFixture.form(console.get("anna", "/work?contract=charge-card"));
+    form.putAll(Map.of("action", "reschedule", "reason", "maintenance"));
+    assertThat(console.post("anna", "/work", form).statusCode()).isEqualTo(400);
+    form.put("runAt", "2998-01-01T00:00");
+    var preview = console.post("anna", "/work", form);
+    assertThat(preview.body()).contains("2 jobs would change", "New start time");
+    console.post("anna", "/work", ConsoleFixture.form(preview));
+    assertThat(jobsDueAt("2998-01-01 00:00Z")).isEqualTo("2");
+  }
+
+  @Test
+  void openCircuit_isExplained_andClosedByResume() {
+    var contract =
+        ConsoleFixture.CHARGE.provider(
+            Provider.named("stripe").circuitBreaker(1, Duration.ofMinutes(15)));
+    enqueue(contract, "order-1");
+    run(contract);
+    String waiting = enqueue(contract, "order-2");
+    assertThat(run(contract).claimed()).isZero();
+
+    for (String page : List.of(waiting, "/work?contract=charge-card", "/providers", "/attention")) {
+      assertThat(console.get("vera", page).body())
+          .as(page)
+          .containsIgnoringCase("circuit breaker is open");
+    }
+
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/providers"), "<form class=\"inline\"");
+    form.putAll(Map.of("action", "resume", "reason", "recovered"));
+    console.post("anna", "/providers", form);
+    assertThat(run(contract).claimed()).isOne();
+  }
+
+  @Test
+  void failingReconciler_isShownAndRetried() {
+    var contract =
+        WorkContract.of(
+            "payout", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    String job = enqueue(contract, "payout-1");
+    run(contract);
+    console.sql("UPDATE durable.dispatch SET reconcile_at = now()");
+    run(contract);
+    console.sql("UPDATE durable.dispatch SET reconcile_at = now() + interval '1 day'");
+
+    assertThat(console.get("vera", "/attention").body()).contains("Reconciler", "/calls?");
+    for (String page : List.of(job, "/calls")) {
+      assertThat(console.get("vera", page).body())
+          .contains("payout-1", "Reconciler", "IOException")
+          .doesNotContain("lookup is down");
+    }
+    assertThat(console.get("olga", job).body()).contains("lookup is down");
+
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/calls"), "method=\"post\"");
+    form.put("reason", "fixed");
+    assertThat(console.post("anna", "/calls", form).body()).contains("1 call is due now");
+    assertThat(console.query("SELECT reconcile_at <= now() FROM durable.dispatch")).isEqualTo("t");
+  }
+
+  private record Outage(WorkContract<String, String> contract)
+      implements WorkExecutor<String, String>, WorkReconciler<String, String> {
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)
+        throws IOException {
+      throw new IOException("lookup is down");
+    }
+  }
+
+  private RunResult run(WorkContract<String, String> contract) {
+    return Worker.builder(console.queue())
+        .register(new Outage(contract))
+        .runOnce(10, Duration.ofMinutes(5));
+  }
+
+  /** Returns the path of the new job's page. */
+  private String enqueue(WorkContract<String, String> contract, String key) {
+    return WorkPage.PATH + console.queue().enqueueAndCommit(contract.request(key, "")).workId();
+  }
+
+  private String jobsDueAt(String time) {
+    return console.query("SELECT count(*) FROM durable.dispatch WHERE due_at = '" + time + "'");
+  }
+}

@@ -1,0 +1,71 @@
+package dev.handofffence.spring;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.WorkExecutor;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.boot.convert.DurationUnit;
+
+/**
+ * The limits of a provider. An omitted value keeps the one that the code declares.
+ *
+ * @param limit Limit for all scopes together.
+ * @param limitPerScope Limit for each scope.
+ */
+record ProviderSettings(
+    @DefaultValue LimitSettings limit, @DefaultValue LimitSettings limitPerScope) {
+
+  /**
+   * A limit for all workers together.
+   *
+   * @param concurrency Maximum number of leased jobs.
+   * @param rate Maximum number of attempts per period.
+   * @param period Period of the rate, in seconds if it has no unit. Defaults to the declared
+   *     period, or else 1 s.
+   */
+  record LimitSettings(
+      @Nullable Integer concurrency,
+      @Nullable Integer rate,
+      @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration period) {
+
+    Limit applyTo(Limit declared) {
+      Limit result =
+          concurrency == null && declared.maxConcurrency() == 0
+              ? Limit.none()
+              : Limit.concurrency(requireNonNullElse(concurrency, declared.maxConcurrency()));
+      boolean declaresRate = declared.maxPerPeriod() > 0;
+      if (rate == null && period == null && !declaresRate) {
+        return result;
+      }
+      return result.andRate(
+          requireNonNullElse(rate, declared.maxPerPeriod()),
+          requireNonNullElse(period, declaresRate ? declared.period() : Duration.ofSeconds(1)));
+    }
+  }
+
+  /** Returns the provider that the executors declare under a name, with these limits. */
+  Provider applyTo(String name, Collection<WorkExecutor<?, ?>> executors) {
+    try {
+      Provider declared =
+          executors.stream()
+              .flatMap(executor -> executor.contract().provider().stream())
+              .filter(provider -> provider.name().equals(name))
+              .findAny()
+              .orElseGet(() -> Provider.named(name));
+      return declared
+          .limit(limit.applyTo(declared.limit()))
+          .limitPerScope(limitPerScope.applyTo(declared.limitPerScope()));
+    } catch (FenceException e) {
+      throw new InvalidConfigurationPropertyValueException(
+          "fence.providers." + name, this, e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package dev.handofffence.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+class ProviderSettingsTest {
+
+  private final TestDatabase database = TestDatabase.create();
+
+  static class Charge implements WorkExecutor<String, String> {
+    @Override
+    public WorkContract<String, String> contract() {
+      return WorkContract.of("charge", String.class, String.class, ProviderSafety.IDEMPOTENT)
+          .provider(
+              Provider.named("stripe")
+                  .limit(Limit.concurrency(20).andRate(100, Duration.ofMinutes(1)))
+                  .circuitBreaker(5, Duration.ofSeconds(30)));
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) {
+      return work.handOff(tx -> true).thenSend(key -> "charged");
+    }
+  }
+
+  @Test
+  void properties_replaceOnlyTheGivenValues() {
+    try (var context =
+        start(
+            Map.of(
+                "stripe.limit.rate",
+                "25",
+                "stripe.limit-per-scope.concurrency",
+                "2",
+                Ping.CONTRACT.name() + ".limit.rate",
+                "3"))) {
+      WorkOperator operator = context.getBean(WorkOperator.class);
+      Eventually.that(
+          () ->
+              assertThat(operator.providers())
+                  .extracting(ProviderView::limit)
+                  .containsExactly(
+                      Limit.rate(3, Duration.ofSeconds(1)),
+                      Limit.concurrency(20).andRate(25, Duration.ofMinutes(1))));
+      assertThat(
+              new JdbcTemplate(context.getBean(DataSource.class))
+                  .queryForMap("SELECT * FROM durable.provider WHERE provider = 'stripe'"))
+          .containsEntry("scope_concurrency", 2)
+          .containsEntry("failure_threshold", 5);
+    }
+  }
+
+  @Test
+  void invalidProperties_failStartup() {
+    assertThatThrownBy(() -> start(Map.of("stripe.limit.concurrency", "0")))
+        .rootCause()
+        .hasMessageContainingAll("fence.providers.stripe", "must be positive");
+    assertThatThrownBy(() -> start(Map.of("stripe.limit-per-scope.period", "1m")))
+        .rootCause()
+        .hasMessageContaining("rate must be positive");
+    assertThatThrownBy(() -> start(Map.of("strpie.limit.rate", "1")))
+        .rootCause()
+        .hasMessageContainingAll("strpie", "use one of", "stripe");
+  }
+
+  private ConfigurableApplicationContext start(Map<String, String> providers) {
+    Map<String, Object> settings = new HashMap<>(Map.of("fence.schema.mode", "deploy"));
+    providers.forEach((key, value) -> settings.put("fence.providers." + key, value));
+    return SmallContext.start(
+        database, settings, SmallContext.OneDatabase.class, Ping.class, Charge.class);
+  }
+}
