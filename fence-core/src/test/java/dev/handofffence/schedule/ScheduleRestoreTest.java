@@ -15,6 +15,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -108,6 +109,7 @@ class ScheduleRestoreTest {
 
       DataSource restored = backup.dataSource("shop", "shop");
       recover(restored);
+      WorkOperator.of(restored).acknowledgeFailover(1, AuditInfo.reason("reviewed"));
       sql(restored, "UPDATE durable.failover SET detected_at = detected_at - interval '24 hours'");
       passDays(restored, 1);
       run(restored);

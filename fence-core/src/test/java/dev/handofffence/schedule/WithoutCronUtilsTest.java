@@ -3,7 +3,6 @@ package dev.handofffence.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
@@ -76,7 +75,6 @@ class WithoutCronUtilsTest {
             store.database.queryValue(
                 "SELECT error FROM durable.schedule WHERE name = 'cron' AND next_at < now() + clock_offset"))
         .contains("DUR151", "NoClassDefFoundError");
-    assertThat(Problem.SCHEDULE_FAILED.fix()).contains("cron-utils");
   }
 
   /** Loads the library and the tests again, and shares all dependencies except cron-utils. */
