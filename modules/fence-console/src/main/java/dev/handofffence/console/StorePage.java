@@ -13,7 +13,6 @@ import java.util.UUID;
 final class StorePage {
 
   private static final Duration OLD_TRANSACTION = Duration.ofMinutes(1);
-  private static final String RELEASE = "release";
 
   private final PageContext context;
 
@@ -88,7 +87,7 @@ final class StorePage {
                 <button class="strong">Release</button></form>
                 """,
                 context.path("/store"),
-                context.token(RELEASE))
+                context.token(releaseSubject()))
             : Html.EMPTY;
     return Html.of(
         "<section><h2>Jobs of earlier epochs</h2><p>{}.</p>{}</section>",
@@ -96,10 +95,15 @@ final class StorePage {
         form);
   }
 
+  /** Binds the form to the epoch, because another rotation suspends jobs that it did not count. */
+  private String releaseSubject() {
+    return "release " + context.store().epoch().orElseThrow();
+  }
+
   ConsoleResponse release() {
     ConsoleRequest request = context.request();
     Optional<String> restored = request.parameter("restored");
-    if (restored.isEmpty() || !context.tokens().isValid(request, RELEASE)) {
+    if (restored.isEmpty() || !context.tokens().isValid(request, releaseSubject())) {
       return Messages.of(request, 403, Messages.STALE_FORM);
     }
     CommandResult outcome =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkExit;
 import java.net.http.HttpResponse;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -87,12 +88,32 @@ class FenceConsoleTest {
   }
 
   @Test
+  void releaseForm_doesNotCoverALaterRotation() {
+    try (ConsoleFixture fixture = new ConsoleFixture()) {
+      fixture.queue().enqueueAndCommit(ConsoleFixture.CHARGE.request("order-1", "a note"));
+      fixture.restore();
+      Map<String, String> outdated = releaseForm(fixture);
+      fixture.restore();
+
+      assertThat(fixture.post("anna", "/store", outdated).statusCode()).isEqualTo(403);
+      assertThat(fixture.post("anna", "/store", releaseForm(fixture)).body())
+          .contains("1 job released");
+    }
+  }
+
+  private static Map<String, String> releaseForm(ConsoleFixture fixture) {
+    Map<String, String> form = new HashMap<>(ConsoleFixture.form(fixture.get("anna", "/store")));
+    form.putAll(Map.of("restored", "no", "reason", "planned rotation"));
+    return form;
+  }
+
+  @Test
   void forgedForm_isRefused() {
     UUID work = FIXTURE.failed("order-forged");
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
     for (String field : List.of("token", "revision", "commandId", "issued")) {
-      Map<String, String> forged = new java.util.HashMap<>(form);
+      Map<String, String> forged = new HashMap<>(form);
       forged.put(field, "1");
       assertThat(FIXTURE.post("anna", "/work/" + work, forged).statusCode())
           .as(field)

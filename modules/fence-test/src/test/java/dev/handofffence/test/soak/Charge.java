@@ -75,6 +75,9 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
             + " calls the provider: "
             + response
             + (pause.isPresent() ? " " + order.stall : ""));
+    if (order.charges() == 0) {
+      order.chargedAt = shop.now;
+    }
     String receipt = order.provider.callWith(key, parameters);
     crashAt(Stall.CRASH_AFTER_SEND, order);
     return response == Response.PENDING
@@ -91,6 +94,20 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
     return shop.order(work.key()).lookUp(work.providerKey());
+  }
+
+  WorkExecutor<String, String> withoutReconciler() {
+    return new WorkExecutor<>() {
+      @Override
+      public WorkContract<String, String> contract() {
+        return contract;
+      }
+
+      @Override
+      public WorkExit<String> execute(WorkContext<String, String> work) {
+        return Charge.this.execute(work);
+      }
+    };
   }
 
   private static final class Declined extends Exception {

@@ -21,6 +21,7 @@ final class Database implements AutoCloseable {
             FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
             WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND relpersistence = 'p'
               AND atttypid = 'timestamptz'::regtype AND attgenerated = ''
+              AND relname NOT IN ('attempt_rollup', 'backlog_sample') -- shifted keys would collide
             GROUP BY 1) s
       """;
 
@@ -53,6 +54,12 @@ final class Database implements AutoCloseable {
 
   void deleteJobs() {
     executeGenerated(CLEAR);
+  }
+
+  void awaitHeartbeat() {
+    await(
+        primary,
+        "EXISTS (SELECT FROM durable.worker WHERE heartbeat_at > now() - interval '1 hour')");
   }
 
   void startStandby(boolean synchronous) {

@@ -7,10 +7,14 @@ import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Replaces the primary, and records which documented limits apply to which orders afterward. */
 record Failovers(Shop shop, Operator operator) {
+
+  /** Allows for the attempt timeout and for the real time that a round takes. */
+  private static final Duration HALF_WINDOW = Duration.ofHours(11);
 
   /** An order as the standby last saw it. */
   private record Replicated(
@@ -41,8 +45,11 @@ record Failovers(Shop shop, Operator operator) {
     shop.operator.confirmNoDataLoss(latest().id(), Operator.AUDIT);
   }
 
-  /** Loses all commits of the given traffic. Clients then repeat their lost enqueues. */
-  void lossy(Runnable traffic) {
+  /**
+   * Loses all commits of the given traffic. Clients then repeat their lost enqueues, and workers
+   * return after the downtime.
+   */
+  void lossy(Duration downtime, Runnable traffic) {
     shop.database.startStandby(false);
     shop.database.cutReplication();
     shop.log("replication stops");
@@ -69,6 +76,7 @@ record Failovers(Shop shop, Operator operator) {
         rewind(order, known);
       }
     }
+    shop.pass(downtime);
     shop.runWorker();
     new Oracle(shop).check();
     if (latest().acknowledgedAt().isPresent()) {
@@ -80,11 +88,26 @@ record Failovers(Shop shop, Operator operator) {
   private void repeatEnqueue(Order order) {
     order.confirmed = false;
     order.chargesAtCancellation = OptionalInt.empty();
-    if (order.charges() > 0 && order.safety != ProviderSafety.RECONCILE_BEFORE_RETRY) {
-      order.limits.add(KnownLimit.LOST_ENQUEUE);
-      order.excusedCharges++; // for PROVIDER_KEYED, only under the same key after it has expired
+    if (order.charges() > 0) {
+      limitOfRepeat(order)
+          .ifPresent(
+              limit -> {
+                order.limits.add(limit);
+                order.excusedCharges++;
+              });
+      shop.count("charged, lost and repeated " + order.safety, 1);
     }
     shop.enqueue(order);
+  }
+
+  private Optional<KnownLimit> limitOfRepeat(Order order) {
+    if (order.safety == ProviderSafety.MANUAL_RESOLUTION) {
+      return Optional.of(KnownLimit.LOST_MANUAL_ENQUEUE);
+    }
+    boolean isOld = shop.now.minus(order.chargedAt).compareTo(HALF_WINDOW) > 0;
+    return order.safety == ProviderSafety.PROVIDER_KEYED && !shop.reconcilesKeyedJobs && isOld
+        ? Optional.of(KnownLimit.OLD_KEY_WITHOUT_RECONCILER)
+        : Optional.empty();
   }
 
   private void rewind(Order order, Replicated known) {
@@ -101,6 +124,9 @@ record Failovers(Shop shop, Operator operator) {
     shop.log(kind + " failover");
     shop.count("failovers, " + kind, 1);
     shop.database.failOver(lag);
+    if (!kind.equals("synchronous")) {
+      shop.replayPeriodEnd = shop.now.plusHours(12);
+    }
   }
 
   private FailoverView latest() {

@@ -24,21 +24,22 @@ enum Mutation {
   BULK_RETRY_SKIPS_NOTHING("operator/CommandSpec", "if (filter.namesJobs())", "if (true)"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),
   NO_FAILOVER_DETECTION(
-      "",
-      "",
-      "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL::text") {
-    @Override
-    Runnable simulation(Path directory, long seed) {
-      return () -> new Simulation(seed, Duration.ZERO).run(List.of(replacement));
-    }
-  };
+      "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL::text"),
+  NO_REPLAY_PERIOD("DROP FUNCTION durable.mark_repeated_jobs CASCADE"),
+  NO_LOSS_INTERVAL(
+      "CREATE OR REPLACE FUNCTION durable.loss_interval_start() RETURNS timestamptz RETURN clock_timestamp()"),
+  LOST_EFFECT_REPORTED_AS_NONE("operator/FinalStateSql", ".or(mayHaveLostAttempt())", "");
 
   private static final Path SOURCES =
       Path.of("../../fence-core/src/main/java/dev/handofffence/internal");
 
   private final String file;
   private final String original;
-  final String replacement;
+  private final String replacement;
+
+  Mutation(String schemaChange) {
+    this("", "", schemaChange);
+  }
 
   Mutation(String name, String original, String replacement) {
     this.file = name + ".java";
@@ -48,6 +49,9 @@ enum Mutation {
 
   /** Compiles the changed class into an empty directory and returns one round that uses it. */
   Runnable simulation(Path directory, long seed) throws IOException, ReflectiveOperationException {
+    if (original.isEmpty()) {
+      return () -> new Simulation(seed, Duration.ZERO).run(List.of(replacement));
+    }
     String source = Files.readString(SOURCES.resolve(file));
     assertThat(source).contains(original);
     Path changed =

@@ -112,6 +112,7 @@ final class Operator {
     shop.log(job.key() + " is retried from " + job.state());
     shop.count("operator retries", 1);
     retried.add(job.key());
+    shop.order(job.key()).retried = true;
   }
 
   /** Returns the previous state of the jobs that a command changes. */

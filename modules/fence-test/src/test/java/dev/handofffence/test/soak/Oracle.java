@@ -3,6 +3,7 @@ package dev.handofffence.test.soak;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.Effect;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
@@ -61,7 +62,7 @@ record Oracle(Shop shop) {
     boolean leased = job.state() == WorkState.LEASED;
     require(!succeeded || order.charges() > 0, order, "succeeded without a charge");
     require(
-        !deniesCharge(order, job) || !order.limits.isEmpty(),
+        !deniesCharge(order, job) || isDocumented(order, job),
         order,
         "charged, but recorded as having no effect");
     require(
@@ -74,10 +75,24 @@ record Oracle(Shop shop) {
     if (order.safety == ProviderSafety.PROVIDER_KEYED
         || order.safety == ProviderSafety.MANUAL_RESOLUTION) {
       require(
-          !job.ambiguous() || order.handedOff || order.survivedAsynchronousFailover,
+          !job.ambiguous() || order.handedOff || mayHaveLostAttempt(order),
           order,
           "ambiguous although nothing was handed off");
     }
+  }
+
+  private static boolean mayHaveLostAttempt(Order order) {
+    return order.survivedAsynchronousFailover
+        || (order.enqueuedInReplayPeriod
+            && (order.safety == ProviderSafety.PROVIDER_KEYED || order.retried));
+  }
+
+  /**
+   * A limit excuses the final state, but only the rejection of a forgotten key may hide the effect.
+   */
+  private boolean isDocumented(Order order, WorkView job) {
+    return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
+        || (!order.limits.isEmpty() && shop.operator.details(job).effect() != Effect.NO);
   }
 
   private static boolean deniesCharge(Order order, WorkView job) {
@@ -104,7 +119,7 @@ record Oracle(Shop shop) {
       if (order.charges() > 1 && order.safety != ProviderSafety.IDEMPOTENT) {
         shop.count("documented limit: repeated " + order.safety + " after " + order.limits, 1);
       } else if (deniesCharge(order, job)) {
-        shop.count("documented limit: unreported effect after " + order.limits, 1);
+        shop.count("documented limit: unsuccessful despite a charge after " + order.limits, 1);
       }
       shop.count("conflicts", order.hasConflict ? 1 : 0);
     }

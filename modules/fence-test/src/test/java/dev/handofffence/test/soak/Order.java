@@ -54,7 +54,11 @@ final class Order {
   /** Whether an attempt or a webhook has reported the receipt. */
   volatile boolean confirmed;
 
+  volatile Duration chargedAt = Duration.ZERO;
+
   boolean survivedAsynchronousFailover;
+  boolean enqueuedInReplayPeriod;
+  boolean retried;
   boolean hasConflict;
   int excusedCharges;
 

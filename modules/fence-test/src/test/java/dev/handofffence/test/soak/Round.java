@@ -34,6 +34,7 @@ final class Round {
   }
 
   void run() {
+    shop.registerWorker();
     List<Runnable> hazards =
         new ArrayList<>(
             List.of(
@@ -41,10 +42,12 @@ final class Round {
                 this::lateOutcomes,
                 this::carelessRetry,
                 this::lostCommits,
+                this::lostEnqueues,
                 this::outage));
     Collections.shuffle(hazards, shop.random);
     for (Runnable hazard : hazards) {
       traffic();
+      shop.pass(Duration.ofHours(1)); // in a replay period, new jobs might not be due
       hazard.run();
       oracle.check();
     }
@@ -97,12 +100,26 @@ final class Round {
     SAFETIES.forEach(shop::place);
     Order revoked = shop.place(shop.any(SAFETIES));
     failovers.lossy(
+        Duration.ZERO,
         () -> {
           SAFETIES.forEach(shop::place);
           operator.retry(shop.job(delayed));
           shop.runWorker();
           traffic();
           revoked.denied = true;
+        });
+  }
+
+  /** The repeated jobs wait until the lost keys have expired, but for less than a whole window. */
+  private void lostEnqueues() {
+    failovers.lossy(
+        Duration.ofHours(20),
+        () -> {
+          SAFETIES.forEach(shop::place);
+          List<Order> revoked = SAFETIES.stream().map(shop::place).toList();
+          shop.runWorker();
+          revoked.forEach(order -> order.denied = true);
+          shop.pass(Duration.ofHours(5));
         });
   }
 
@@ -116,7 +133,7 @@ final class Round {
           switch (shop.random.nextInt(5)) {
             case 0 -> failovers.synchronous(this::traffic);
             case 1 -> failovers.lossless(this::traffic);
-            case 2 -> failovers.lossy(this::traffic);
+            case 2 -> failovers.lossy(Duration.ofMinutes(shop.any(MINUTES)), this::traffic);
             case 3 -> {
               shop.log("the server crashes");
               shop.count("server crashes", 1);

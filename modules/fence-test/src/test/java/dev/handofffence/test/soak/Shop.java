@@ -42,6 +42,8 @@ final class Shop {
   final List<Order> orders = new CopyOnWriteArrayList<>();
   final Queue<String> log = new ConcurrentLinkedQueue<>();
   volatile Duration now = Duration.ZERO;
+  Duration replayPeriodEnd = Duration.ZERO;
+  final boolean reconcilesKeyedJobs;
 
   private final Map<String, Long> totals;
   private final Map<String, UUID> jobIds = new ConcurrentHashMap<>();
@@ -53,15 +55,27 @@ final class Shop {
     this.operator = WorkOperator.of(database.pool);
     this.random = new Random(seed);
     this.totals = totals;
+    this.reconcilesKeyedJobs = random.nextBoolean();
     this.healthy = worker(Optional.empty()).concurrency(3);
   }
 
   Worker.Builder worker(Optional<Runnable> pause) {
     Worker.Builder worker = Worker.builder(queue);
     for (ProviderSafety safety : ProviderSafety.values()) {
-      worker = worker.register(new Charge(Charge.contract(safety), this, pause));
+      Charge charge = new Charge(Charge.contract(safety), this, pause);
+      boolean reconciles = reconcilesKeyedJobs || safety != ProviderSafety.PROVIDER_KEYED;
+      worker = worker.register(reconciles ? charge : charge.withoutReconciler());
     }
     return worker;
+  }
+
+  /** Declares the reconcilers with a heartbeat, which {@code runOnce} does not send. */
+  void registerWorker() {
+    log(reconcilesKeyedJobs ? "keyed jobs have a reconciler" : "keyed jobs have no reconciler");
+    Worker worker = worker(Optional.empty()).start();
+    try (worker) {
+      database.awaitHeartbeat();
+    }
   }
 
   void runWorker() {
@@ -88,6 +102,7 @@ final class Shop {
 
   Order schedule(ProviderSafety safety, Duration delay) {
     Order order = new Order("order-%03d".formatted(orders.size()), safety, now.plus(delay));
+    order.enqueuedInReplayPeriod = now.compareTo(replayPeriodEnd) < 0;
     orders.add(order);
     enqueue(order);
     count("orders", 1);
