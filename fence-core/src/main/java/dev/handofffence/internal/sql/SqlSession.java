@@ -1,10 +1,13 @@
 package dev.handofffence.internal.sql;
 
 import java.sql.Connection;
+import java.util.stream.Stream;
 import org.jooq.Configuration;
+import org.jooq.ExecuteListenerProvider;
 import org.jooq.SQLDialect;
 import org.jooq.conf.Settings;
 import org.jooq.impl.DefaultConfiguration;
+import org.jooq.impl.DefaultExecuteListenerProvider;
 import org.jooq.tools.LoggerListener;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,7 +33,9 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
   public static SqlSession of(Connection connection, Configuration caller) {
     Settings settings = caller.settings();
     boolean logs = !Boolean.FALSE.equals(settings.isExecuteLogging()) && JOOQ_LOG.isDebugEnabled();
-    if (!logs && caller.executeListenerProviders().length == 0) {
+    if (!logs
+        && Stream.of(caller.executeListenerProviders())
+            .allMatch(SqlSession::onlyTranslatesErrors)) {
       return of(connection);
     }
     Configuration jooq =
@@ -47,5 +52,17 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
                         settings.getExecuteListenerEndInvocationOrder()));
     jooq.data().putAll(caller.data());
     return new SqlSession(connection, jooq);
+  }
+
+  /**
+   * Recognizes the listener that Spring Boot always registers. The fence ignores translated errors.
+   */
+  private static boolean onlyTranslatesErrors(ExecuteListenerProvider provider) {
+    if (!(provider instanceof DefaultExecuteListenerProvider)) {
+      return false;
+    }
+    String type = provider.provide().getClass().getName();
+    return type.startsWith("org.springframework.boot.")
+        && type.endsWith(".DefaultExceptionTranslatorExecuteListener");
   }
 }

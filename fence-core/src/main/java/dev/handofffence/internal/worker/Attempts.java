@@ -35,6 +35,14 @@ final class Attempts {
   /** The worker prefetches as many attempts as it expects to start within this time. */
   private static final long PREFETCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /**
+   * With fewer expected starts per window, slow attempts free their slots too irregularly to
+   * prefetch.
+   */
+  private static final int MIN_STEADY_STARTS = 8;
+
+  private static final int COOLDOWN_PER_SLOT = 5;
+
   private static final int SMOOTHING_DIVISOR = 8;
 
   private final int slots;
@@ -48,7 +56,11 @@ final class Attempts {
   /** The exponential moving average of the attempt duration. */
   private long meanNanos = MAX_WAIT_NANOS;
 
+  /** The number of attempts that must finish before slow attempts are prefetched. */
+  private int cooldown;
+
   Attempts(int slots, Executor executor) {
+    this.cooldown = slots;
     this.slots = slots;
     this.executor = executor;
   }
@@ -161,6 +173,7 @@ final class Attempts {
         first = waiting.peek()) {
       release(waiting.remove());
       meanNanos = Math.max(meanNanos, MAX_WAIT_NANOS); // suspends prefetching
+      cooldown = COOLDOWN_PER_SLOT * slots;
     }
   }
 
@@ -181,8 +194,9 @@ final class Attempts {
   }
 
   private int maxWaiting() {
-    return (int) Math.min(MAX_PREFETCH_PER_SLOT, PREFETCH_WINDOW_NANOS / Math.max(1, meanNanos))
-        * slots;
+    int expected =
+        (int) (slots * Math.min(MAX_PREFETCH_PER_SLOT, (double) PREFETCH_WINDOW_NANOS / meanNanos));
+    return expected >= slots || (expected >= MIN_STEADY_STARTS && cooldown == 0) ? expected : 0;
   }
 
   /** Refills only when the buffer is half empty, so that claims are batched. */
@@ -293,6 +307,7 @@ final class Attempts {
     }
     synchronized (this) {
       meanNanos += (elapsedNanos - meanNanos) / SMOOTHING_DIVISOR;
+      cooldown = Math.max(0, cooldown - 1);
       used--;
       Attempt next = nextPrefetched();
       if (next == null || shouldPrefetch()) {

@@ -33,14 +33,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Records attempt outcomes in batches on a dedicated thread.
  *
- * <p>Outcomes are buffered for up to 5 ms; an urgent outcome flushes the buffer. An outcome that
- * the database skips or rejects is retried individually.
+ * <p>Outcomes are buffered for 5 ms, or up to 20 ms under sustained load. An urgent outcome flushes
+ * the buffer. An outcome that the database skips or rejects is retried individually.
  */
 final class OutcomeWriter {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeWriter.class);
 
   private static final long BATCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * A brief delay before each flush, because attempts that start together often finish together.
@@ -66,6 +67,7 @@ final class OutcomeWriter {
   private final Queue<Attempt> incoming = new ConcurrentLinkedQueue<>();
 
   private volatile boolean closed;
+  private volatile long flushedAt = System.nanoTime() - MIN_INTERVAL_NANOS;
 
   /** This and the following fields are confined to the loop's thread. */
   private final List<Attempt> buffer = new ArrayList<>();
@@ -107,7 +109,7 @@ final class OutcomeWriter {
     while (!tryOffer(attempt)) {
       Threads.pause(Duration.ofMillis(10));
     }
-    loop.wakeBy(System.nanoTime() + (attempt.isUrgent() ? 0 : BATCH_WINDOW_NANOS));
+    loop.wakeBy(dueAt(attempt, System.nanoTime()));
     if (closed) {
       dropQueued();
     }
@@ -121,6 +123,12 @@ final class OutcomeWriter {
     }
   }
 
+  private long dueAt(Attempt attempt, long now) {
+    return attempt.isUrgent()
+        ? now
+        : now + Math.max(BATCH_WINDOW_NANOS, flushedAt + MIN_INTERVAL_NANOS - now);
+  }
+
   private long iterate() throws SQLException {
     try {
       connection.open();
@@ -129,6 +137,7 @@ final class OutcomeWriter {
       if (isDue || buffer.size() >= BATCH) {
         Threads.pause(FLUSH_DELAY);
         fillBuffer(System.nanoTime());
+        flushedAt = System.nanoTime();
         sendBatch(buffer.subList(0, Math.min(BATCH, buffer.size())));
       }
       sendRetries();
@@ -144,7 +153,7 @@ final class OutcomeWriter {
 
   private void fillBuffer(long now) {
     for (Attempt next = incoming.poll(); next != null; next = incoming.poll()) {
-      long due = now + (next.isUrgent() ? 0 : BATCH_WINDOW_NANOS);
+      long due = dueAt(next, now);
       sendAt = buffer.isEmpty() || due - sendAt < 0 ? due : sendAt;
       buffer.add(next);
     }

@@ -51,6 +51,7 @@ final class Trial {
 
   private static Sample measure(Shop shop, Monitor monitor, int jobs) throws InterruptedException {
     shop.awaitFirstJob();
+    awaitIdleJvm();
     HEAP.forEach(MemoryPoolMXBean::resetPeakUsage);
     monitor.resetStatements();
     double serverCpu = monitor.serverCpuMillis();
@@ -72,6 +73,17 @@ final class Trial {
         monitor.statements("%") / jobs,
         HEAP.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
         monitor.profile(jobs));
+  }
+
+  /** Waits up to two seconds for the JIT compiler to finish with the startup code. */
+  private static void awaitIdleJvm() throws InterruptedException {
+    for (int i = 0; i < 20; i++) {
+      double before = Monitor.cpuMillis(ProcessHandle.current());
+      Thread.sleep(100);
+      if (Monitor.cpuMillis(ProcessHandle.current()) - before <= 20) {
+        return;
+      }
+    }
   }
 
   static void createBacklog(Shop shop, JobQueue queue, int jobs) {
