@@ -1,4 +1,5 @@
 package dev.handofffence.shop;
+import org.junit.jupiter.api.Tag;
 
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Kills or suspends a worker process while another worker takes over its job. */
+@Tag("slow")
 @Timeout(300)
 class LostWorkerTest {
 

@@ -35,7 +35,7 @@ import javax.sql.DataSource;
 /** A database, a provider and up to one job per provider safety, for tests that crash workers. */
 final class CrashFixture implements AutoCloseable {
 
-  final Store store = new Store();
+  final Store store = Store.unpooled();
   final Provider provider;
   final Observations observations = new Observations();
   private final Worker.Builder healthyWorker;

@@ -51,7 +51,7 @@ final class Payment {
   private final DataSource dispatcher;
 
   Payment(Store store, ProviderSafety safety) {
-    this(store, safety, store.database.runtime(), store.database.dispatcher());
+    this(store, safety, store.runtime(), store.dispatcher());
   }
 
   Payment(Store store, ProviderSafety safety, DataSource runtime, DataSource dispatcher) {

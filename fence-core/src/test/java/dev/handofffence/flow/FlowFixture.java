@@ -34,9 +34,19 @@ final class FlowFixture implements AutoCloseable {
   static final Duration DAY = Duration.ofDays(1);
   static final WorkExit<String> OK = WorkExit.succeeded("receipt");
 
-  final Store store = new Store();
-  final WorkOperator operator = store.operator();
-  private final WorkQueue queue = store.queue();
+  final Store store;
+  final WorkOperator operator;
+  private final WorkQueue queue;
+
+  FlowFixture() {
+    this(new Store());
+  }
+
+  FlowFixture(Store store) {
+    this.store = store;
+    this.operator = store.operator();
+    this.queue = store.queue();
+  }
 
   static WorkContract<String, String> contract() {
     return Store.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
@@ -57,7 +67,7 @@ final class FlowFixture implements AutoCloseable {
 
   Worker.Builder worker(WorkContract<String, String> contract, Body<String, String> provider) {
     return Worker.builder(queue)
-        .dispatcher(store.database.dispatcher())
+        .dispatcher(store.dispatcher())
         .concurrency(8)
         .register(sending(contract, provider));
   }

@@ -14,6 +14,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait.Reason;
@@ -129,7 +130,7 @@ class LimitTest {
   @Test
   void saturatedWorker_doesNotSpin() {
     var contract = contract().provider(Provider.named("rare").limit(Limit.rate(1, DAY)));
-    try (FlowFixture own = new FlowFixture()) {
+    try (FlowFixture own = new FlowFixture(Store.unpooled())) {
       WorkRows.of(own.store.database, contract).inScopes("'s' || n").write(100);
       LongSupplier claims =
           () ->

@@ -33,7 +33,7 @@ class ScheduleClusterTest {
   private static final WorkContract<String, String> TICK =
       WorkContract.of("tick", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose private final Store store = Store.unpooled();
 
   static final class Node {
     private Node() {}

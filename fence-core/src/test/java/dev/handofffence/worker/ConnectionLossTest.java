@@ -26,7 +26,7 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 @Timeout(300)
 class ConnectionLossTest {
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose private final Store store = Store.unpooled();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @Test

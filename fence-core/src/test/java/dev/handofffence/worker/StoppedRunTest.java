@@ -48,7 +48,7 @@ class StoppedRunTest {
 
   @BeforeEach
   void open() {
-    store = new Store();
+    store = Store.unpooled();
     work = store.enqueue(contract);
   }
 

@@ -36,7 +36,7 @@ class WorkerConnectionsTest {
 
   @BeforeAll
   static void open() {
-    store = new Store();
+    store = Store.unpooled();
   }
 
   @AfterAll

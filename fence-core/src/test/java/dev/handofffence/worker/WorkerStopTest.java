@@ -20,7 +20,7 @@ class WorkerStopTest {
 
   private static final Duration SHORT = Duration.ofMillis(100);
 
-  private final Store store = new Store();
+  private final Store store = Store.unpooled();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
   private final WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
   private final GatedConnections connections =

@@ -28,7 +28,7 @@ class WorkerWakeTest {
   private static final String LISTENERS =
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND btrim(query, E'\\n') = 'LISTEN durable_work'";
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose private final Store store = Store.unpooled();
   private final WorkContract<String, String> contract = WorkerFixture.keyed();
 
   @Test

@@ -37,7 +37,7 @@ class CommitTest {
 
   @BeforeEach
   void open() throws SQLException {
-    store = new Store();
+    store = Store.unpooled();
     worker = new SteppedWorker(store);
   }
 

@@ -45,7 +45,7 @@ class PlansTest {
 
   @Test
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
-    try (Store store = new Store();
+    try (Store store = Store.unpooled();
         PageCounter steps = new PageCounter(store)) {
       WorkRows.of(store.database, ours).in(Store.SCOPE).write(15 * BATCH);
       steps.run();
@@ -66,7 +66,7 @@ class PlansTest {
   /** A worker may have thousands of leases, and had none when its statements were planned. */
   @Test
   void everyOperation_findsLeaseByKey() throws SQLException {
-    try (Store store = new Store();
+    try (Store store = Store.unpooled();
         SteppedWorker worker = new SteppedWorker(store)) {
       WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
       List<Claim> claims =
@@ -86,7 +86,7 @@ class PlansTest {
   /** A long transaction prevents truncation of the empty table, which then looks cheap to scan. */
   @Test
   void emptiedQueue_isNotScannedPerLease() throws SQLException {
-    try (Store store = new Store();
+    try (Store store = Store.unpooled();
         SteppedWorker worker = new SteppedWorker(store)) {
       leaveDeadRows(store);
       store.database.execute("VACUUM (TRUNCATE false) durable.dispatch");
@@ -115,7 +115,7 @@ class PlansTest {
   @ParameterizedTest
   @ValueSource(ints = {1, BATCH})
   void flowControl_costsAnOrdinaryJobAtMostFivePercent(int partitions) throws SQLException {
-    try (Store store = new Store();
+    try (Store store = Store.unpooled();
         PageCounter steps = new PageCounter(store)) {
       for (int i = 0; i < partitions; i++) {
         WorkRows.of(store.database, Store.definition(ProviderSafety.IDEMPOTENT))

@@ -31,7 +31,7 @@ final class LeaseFixture extends OperatorFixture {
   AmbiguousWork claimForReconciliation(String scope, UUID work) {
     String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
     store.change("dispatch", work, "reconcile_at = '-infinity'");
-    try (Connection runtime = store.database.runtime().getConnection()) {
+    try (Connection runtime = store.runtime().getConnection()) {
       return new Reconciliations(store.identity(), List.of(), List.of())
           .claim(runtime, new Due(0, ScopeKey.of(scope), work))
           .orElseThrow();
@@ -44,7 +44,7 @@ final class LeaseFixture extends OperatorFixture {
 
   CommandResult reconcile(
       AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
-    return new ReconciliationWriter(store.identity(), store.database.runtime())
+    return new ReconciliationWriter(store.identity(), store.runtime())
         .record(claimed, contract, outcome);
   }
 
@@ -57,7 +57,7 @@ final class LeaseFixture extends OperatorFixture {
         exit == Exit.SUCCEEDED
             ? Outcomes.succeeded(claim, new byte[] {'x'})
             : Outcomes.of(claim, exit, exit == Exit.NO_EFFECT ? "refused" : "lost");
-    try (Connection connection = store.database.runtime().getConnection()) {
+    try (Connection connection = store.runtime().getConnection()) {
       return OutcomeRecorder.finish(
           new Leases(store.identity(), worker), connection, outcome, UUID.randomUUID(), TIMEOUT);
     } catch (SQLException e) {
@@ -66,7 +66,7 @@ final class LeaseFixture extends OperatorFixture {
   }
 
   void settleLost(UUID work) {
-    try (Connection connection = store.database.runtime().getConnection()) {
+    try (Connection connection = store.runtime().getConnection()) {
       LostLease lease =
           new LostLease(
               Long.parseLong(store.dispatch(work, "scope_key")),

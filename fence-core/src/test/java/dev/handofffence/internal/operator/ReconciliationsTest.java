@@ -37,8 +37,8 @@ class ReconciliationsTest {
 
   @BeforeEach
   void connect() throws SQLException {
-    dispatcher = fixture.store.database.dispatcher().getConnection();
-    runtime = fixture.store.database.runtime().getConnection();
+    dispatcher = fixture.store.dispatcher().getConnection();
+    runtime = fixture.store.runtime().getConnection();
   }
 
   @AfterEach

@@ -105,7 +105,7 @@ class ResolutionTest {
         WorkContract.of(
             "notes.send", String.class, Integer.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
     ReconciliationWriter writer =
-        new ReconciliationWriter(fixture.store.identity(), fixture.store.database.runtime());
+        new ReconciliationWriter(fixture.store.identity(), fixture.store.runtime());
     OperatorCommands.assertRefused(
         writer.record(
             fixture.claimForReconciliation(scope, claimed), deployed, Evidence.applied(1)),
