@@ -142,8 +142,10 @@ with recursive
           and durable.contract.version = given.version
         )
   ),
-  visited(scope_key, number) as (
-    select :after_scope, 0
+  visited as (
+    select
+      :after_scope as scope_key,
+      0 as number
     union all
     select
       next.scope_key,

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaStaticInitializer;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -47,6 +49,30 @@ class ReachabilityTest {
                 .sorted())
         .as("methods that no public API reaches")
         .isEmpty();
+  }
+
+  /** Static initializers count as entry points, so an unused SQL statement needs its own check. */
+  @ArchTest
+  void everyInternalField_isRead(JavaClasses library) {
+    assertThat(
+            library.stream()
+                .filter(type -> type.getPackageName().contains(".internal"))
+                .flatMap(type -> type.getFields().stream())
+                .filter(field -> !field.getModifiers().contains(JavaModifier.SYNTHETIC))
+                .filter(
+                    field -> !field.getModifiers().contains(JavaModifier.ENUM) && !isInlined(field))
+                .filter(
+                    field ->
+                        field.getAccessesToSelf().stream()
+                            .noneMatch(access -> access.getAccessType() == AccessType.GET))
+                .map(JavaField::getFullName))
+        .as("fields that are never read")
+        .isEmpty();
+  }
+
+  private static boolean isInlined(JavaField field) {
+    return field.getModifiers().contains(JavaModifier.STATIC)
+        && (field.getRawType().isPrimitive() || field.getRawType().isEquivalentTo(String.class));
   }
 
   /**

@@ -4,11 +4,9 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.resultQuery;
 
-import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -116,9 +114,5 @@ final class CatalogSql {
 
   private static Grant grant(Row row) {
     return new Grant(row.get(PRIVILEGE), row.get(OBJECT), row.get(COLUMN));
-  }
-
-  static Rows query(Connection connection, Statement statement, Binds binds) throws SQLException {
-    return new RoundTrip().add(Script.of(statement), binds).send(connection, null).of(statement);
   }
 }

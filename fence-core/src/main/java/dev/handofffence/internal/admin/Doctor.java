@@ -142,7 +142,7 @@ final class Doctor {
 
   private void transactions(Connection connection) throws SQLException {
     Binds binds = new Binds().set(DoctorSql.MAX_AGE_SECONDS, maxTransactionAge.toSeconds());
-    for (Row row : CatalogSql.query(connection, DoctorSql.OLD_TRANSACTIONS, binds)) {
+    for (Row row : RoundTrip.query(connection, DoctorSql.OLD_TRANSACTIONS, binds)) {
       add(
           "The transaction of %s has been open for %d s: it can block rotations, migrations and vacuum."
               .formatted(row.get(DoctorSql.NAME), row.get(DoctorSql.SECONDS)),

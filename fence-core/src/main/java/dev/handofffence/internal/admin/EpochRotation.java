@@ -14,7 +14,6 @@ import dev.handofffence.internal.validation.Arguments;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -42,17 +41,14 @@ final class EpochRotation {
             .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
     Rows after =
         OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));
-    Optional<Problem> problem =
-        StoreCheck.problem(StoreSql.store(after), new StoreIdentity(store.getStoreId(), next));
-    if (problem.isPresent()) {
-      throw new FenceException(problem.get());
-    }
+    StoreCheck.verify(StoreSql.store(after), new StoreIdentity(store.getStoreId(), next));
+
     return next;
   }
 
   private static Rows execute(Connection connection, Binds binds) throws SQLException {
     try {
-      return new RoundTrip().add(EpochSql.ROTATE, binds).send(connection, null).of(StoreSql.READ);
+      return RoundTrip.execute(connection, EpochSql.ROTATE, binds).of(StoreSql.READ);
     } catch (SQLException e) {
       if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
         throw new FenceException(

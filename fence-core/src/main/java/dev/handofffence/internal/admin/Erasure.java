@@ -7,6 +7,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
@@ -58,7 +59,7 @@ final class Erasure {
         AutocommitConnection.with(
             dataSource,
             "Erasure",
-            connection -> CatalogSql.query(connection, function, binds).optional());
+            connection -> RoundTrip.query(connection, function, binds).optional());
     if (result.isPresent() && result.get().get(refusal) != null) {
       throw new FenceException(Problem.ERASURE_REFUSED, result.get().get(refusal));
     }

@@ -48,9 +48,7 @@ public final class IntegritySql {
       throws SQLException {
     Binds binds = new Binds().set(FULL_SCAN, fullScan);
     return List.of(
-        new RoundTrip()
-            .add(Script.of(NO_TIMEOUT, CHECK), binds)
-            .send(connection, null)
+        RoundTrip.execute(connection, Script.of(NO_TIMEOUT, CHECK), binds)
             .of(CHECK)
             .single()
             .get(PROBLEMS));

@@ -5,6 +5,7 @@ import static dev.handofffence.internal.admin.RetentionSql.WORK;
 
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
@@ -140,7 +141,7 @@ final class Retention {
     }
 
     private Row call(Statement function, Binds binds) throws SQLException {
-      return CatalogSql.query(connection, function, binds).get(0);
+      return RoundTrip.query(connection, function, binds).get(0);
     }
 
     private static Binds binds(Duration ttl, Cursor cursor) {

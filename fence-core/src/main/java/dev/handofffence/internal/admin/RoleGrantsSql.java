@@ -84,7 +84,7 @@ final class RoleGrantsSql {
         OPERATION,
         connection -> {
           try {
-            return new RoundTrip().add(script, binds).send(connection, null);
+            return RoundTrip.execute(connection, script, binds);
           } catch (SQLException e) {
             if (OwnerConnection.isPermissionDenied(e)) {
               throw e;

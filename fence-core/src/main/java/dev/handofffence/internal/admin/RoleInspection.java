@@ -126,7 +126,7 @@ public final class RoleInspection {
   }
 
   private Rows query(Statement statement) throws SQLException {
-    return CatalogSql.query(connection, statement, new Binds().set(RoleSql.ROLE, role));
+    return RoundTrip.query(connection, statement, new Binds().set(RoleSql.ROLE, role));
   }
 
   /** Describes the grants that are not in {@code others}, as in "UPDATE on work (code)". */

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.admin;
 
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,7 +29,7 @@ final class SessionInspection {
 
   List<Finding> findings(Connection connection) throws SQLException {
     Map<String, String> values =
-        CatalogSql.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role))
+        RoundTrip.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role))
             .stream()
             .collect(
                 Collectors.toMap(

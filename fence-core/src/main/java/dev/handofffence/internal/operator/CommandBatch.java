@@ -6,7 +6,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.dispatch.TransitionSql;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -72,17 +71,13 @@ final class CommandBatch {
    */
   CommandResult execute(DataSource dataSource) {
     Binds binds = command.binds(jobs.keySet());
-    return LockTimeouts.translate(
-        () ->
-            OwnTransaction.run(
-                dataSource,
-                operation(),
-                connection ->
-                    execute(
-                        connection,
-                        new RoundTrip()
-                            .add(CommandSql.BEGIN, binds)
-                            .add(CommandSql.LOCK_SCOPE, binds))));
+    return LockTimeouts.inTransaction(
+        dataSource,
+        operation(),
+        connection ->
+            execute(
+                connection,
+                new RoundTrip().add(CommandSql.BEGIN, binds).add(CommandSql.LOCK_SCOPE, binds)));
   }
 
   /**
@@ -184,7 +179,7 @@ final class CommandBatch {
       throw new IllegalStateException("The command did not update every locked job");
     }
     if (next.contains(READY)) {
-      new RoundTrip().add(CommandSql.WAKE, new Binds()).send(transaction, null);
+      RoundTrip.execute(transaction, CommandSql.WAKE, new Binds());
     }
   }
 

@@ -26,11 +26,7 @@ record CommandState(Map<String, Row> previous, boolean scopeExists, boolean scop
    * @throws FenceException if the store ID, epoch or schema version does not match
    */
   static CommandState of(Results results, StoreIdentity expected) {
-    StoreCheck.problem(StoreSql.store(results.of(StoreSql.READ)), expected)
-        .ifPresent(
-            problem -> {
-              throw new FenceException(problem);
-            });
+    StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), expected);
     Rows scope = results.of(CommandSql.SCOPE_STATE);
     return new CommandState(
         results.of(CommandSql.PREVIOUS_COMMANDS).stream()

@@ -122,9 +122,7 @@ record FailingCalls(OperatorContext context) {
       Connection tx, StoreIdentity store, Command command, List<UUID> ids) throws SQLException {
     CommandState state =
         CommandState.of(
-            new RoundTrip()
-                .add(CommandSql.BEGIN.then(CommandSql.READ), command.binds(ids))
-                .send(tx, null),
+            RoundTrip.execute(tx, CommandSql.BEGIN.then(CommandSql.READ), command.binds(ids)),
             store);
     List<UUID> remaining =
         ids.stream().filter(id -> !state.previous().containsKey(command.idFor(id))).toList();
@@ -133,14 +131,9 @@ record FailingCalls(OperatorContext context) {
             .filter(row -> command.hasFingerprint(row.get(OPERATOR_COMMAND.FINGERPRINT)))
             .count();
     List<UUID> changed =
-        new RoundTrip()
-            .add(Script.of(FailingCallSql.RETRY), command.binds(remaining))
-            .send(tx, null)
-            .of(FailingCallSql.RETRY)
+        RoundTrip.query(tx, FailingCallSql.RETRY, command.binds(remaining))
             .map(row -> row.get(DISPATCH.WORK_ID));
-    new RoundTrip()
-        .add(CommandSql.RECORD, command.binds(changed).set(CommandSql.AFFECTED, 1L))
-        .send(tx, null);
+    RoundTrip.execute(tx, CommandSql.RECORD, command.binds(changed).set(CommandSql.AFFECTED, 1L));
     Map<Problem, Long> refused = new EnumMap<>(Problem.class);
     refused.put(Problem.IDEMPOTENCY_CONFLICT, state.previous().size() - repeated);
     refused.put(Problem.COMMAND_IN_PROGRESS, (long) remaining.size() - changed.size());

@@ -2,7 +2,10 @@ package dev.handofffence.internal.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
 
 /** Translates lock timeouts to DUR118. */
@@ -11,6 +14,11 @@ public final class LockTimeouts {
   static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private LockTimeouts() {}
+
+  /** Runs statements in a new transaction and translates a lock timeout. */
+  static <T> T inTransaction(DataSource source, String operation, SqlFunction<T> statements) {
+    return translate(() -> OwnTransaction.run(source, operation, statements));
+  }
 
   public static <T> T translate(Supplier<T> transaction) {
     try {

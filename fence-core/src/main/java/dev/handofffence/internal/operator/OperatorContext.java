@@ -94,7 +94,7 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
     return AutocommitConnection.withAnyIsolation(
         dataSource,
         "An operator query",
-        connection -> new RoundTrip().add(script, binds).send(connection, null));
+        connection -> RoundTrip.execute(connection, script, binds));
   }
 
   Rows query(Statement query, Binds binds) {

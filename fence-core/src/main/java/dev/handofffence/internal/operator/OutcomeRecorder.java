@@ -134,8 +134,7 @@ public final class OutcomeRecorder {
 
   /** Records the outcome in a new transaction. */
   OutcomeStatus record(DataSource runtime, UUID work) {
-    return LockTimeouts.translate(
-        () -> OwnTransaction.run(runtime, OPERATION, tx -> record(tx, begin(), work)));
+    return LockTimeouts.inTransaction(runtime, OPERATION, tx -> record(tx, begin(), work));
   }
 
   /** Records the outcome in a transaction that holds the epoch lock and has set the scope. */

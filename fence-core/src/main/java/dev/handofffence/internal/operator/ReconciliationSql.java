@@ -6,7 +6,7 @@ import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
-import static org.jooq.impl.DSL.field;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -36,7 +36,6 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.SelectLimitStep;
 import org.jooq.Table;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Finds and claims suspended jobs that are due for reconciliation. */
@@ -70,7 +69,7 @@ final class ReconciliationSql {
       Times.plus(NOW, greatest(CONTRACT.RETRY_INITIAL, CONTRACT.LEASE_DURATION));
 
   /** The position of the visited scope, starting at 1. */
-  static final Field<Integer> NUMBER = field(name("visited", "number"), SQLDataType.INTEGER);
+  static final Field<Integer> NUMBER = named("number", SQLDataType.INTEGER);
 
   static final Statement DUE_WORK = find();
 
@@ -100,7 +99,11 @@ final class ReconciliationSql {
   private ReconciliationSql() {}
 
   private static Statement find() {
-    Field<Long> scopeKey = field(name("visited", "scope_key"), SQLDataType.BIGINT);
+    var anchor = select(AFTER_SCOPE.as(DISPATCH_QUEUE.SCOPE_KEY), inline(0).as(NUMBER));
+    // The anchor declares the columns that the recursive term refers to.
+    Table<?> previous = name("visited").as(select(anchor.getSelect()));
+    Field<Long> scopeKey = column(previous, DISPATCH_QUEUE.SCOPE_KEY);
+    Field<Integer> number = column(previous, NUMBER);
 
     CommonTableExpression<?> wanted =
         name("wanted")
@@ -115,14 +118,12 @@ final class ReconciliationSql {
             .limit(inline(1))
             .asTable("next");
     CommonTableExpression<?> visited =
-        name("visited")
-            .fields("scope_key", "number")
+        name(previous.getName())
             .as(
-                select(AFTER_SCOPE, inline(0))
-                    .unionAll(
-                        select(column(next, DISPATCH_QUEUE.SCOPE_KEY), NUMBER.plus(inline(1)))
-                            .from(DSL.table(name("visited")), lateral(next))
-                            .where(NUMBER.lt(inline(SCOPES)))));
+                anchor.unionAll(
+                    select(column(next, DISPATCH_QUEUE.SCOPE_KEY), number.plus(inline(1)))
+                        .from(previous, lateral(next))
+                        .where(number.lt(inline(SCOPES)))));
     Table<?> due =
         ofEachContract(
                 wanted,
@@ -138,15 +139,15 @@ final class ReconciliationSql {
     return Statement.ofRows(
         withRecursive(wanted, visited)
             .select(
-                NUMBER,
+                number,
                 scopeKey,
                 column(due, DISPATCH_QUEUE.WORK_ID),
                 column(due, DISPATCH_QUEUE.CONTRACT_KEY))
-            .from(name("visited"))
+            .from(visited)
             .leftJoin(lateral(due))
             .on(trueCondition())
-            .where(NUMBER.gt(inline(0)))
-            .orderBy(NUMBER)
+            .where(number.gt(inline(0)))
+            .orderBy(number)
             .limit(LIMIT));
   }
 

@@ -68,10 +68,7 @@ public final class Reconciliations {
             .set(ReconciliationSql.AFTER_SCOPE, lastScope)
             .set(ReconciliationSql.LIMIT, limit);
     Rows rows =
-        new RoundTrip()
-            .add(ReconciliationSql.FIND, binds)
-            .send(dispatcher, null)
-            .of(ReconciliationSql.DUE_WORK);
+        RoundTrip.execute(dispatcher, ReconciliationSql.FIND, binds).of(ReconciliationSql.DUE_WORK);
     lastScope = BEFORE_ALL;
     if (!rows.isEmpty()) {
       Row last = rows.get(rows.size() - 1);
@@ -101,7 +98,7 @@ public final class Reconciliations {
         StoreSql.bind(new Binds(), store)
             .set(CommandPreambleSql.SCOPE_KEY, due.scopeKey())
             .set(CommandPreambleSql.WORK_ID, due.workId());
-    Results results = new RoundTrip().add(ReconciliationSql.CLAIM, binds).send(runtime, null);
+    Results results = RoundTrip.execute(runtime, ReconciliationSql.CLAIM, binds);
     StoreCheck.require(StoreSql.store(results.of(StoreSql.READ)), store);
     return results.of(ReconciliationSql.CLAIMED_WORK).stream()
         .map(row -> new AmbiguousWork(due.workId(), row))

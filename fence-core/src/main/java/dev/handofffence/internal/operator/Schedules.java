@@ -1,6 +1,10 @@
 package dev.handofffence.internal.operator;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ScheduleView;
@@ -26,17 +30,30 @@ record Schedules(OperatorContext context) {
   }
 
   boolean pause(String scope, String name, AuditInfo audit) {
-    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
-        .run(CommandKind.PAUSE_SCHEDULE, ScheduleAdminSql.PAUSE);
+    return run(CommandKind.PAUSE_SCHEDULE, ScheduleAdminSql.PAUSE, scope, name, audit);
   }
 
   boolean resume(String scope, String name, AuditInfo audit) {
-    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
-        .run(CommandKind.RESUME_SCHEDULE, ScheduleAdminSql.RESUME);
+    return run(CommandKind.RESUME_SCHEDULE, ScheduleAdminSql.RESUME, scope, name, audit);
   }
 
   boolean delete(String scope, String name, AuditInfo audit) {
-    return new ScheduleCommand(context, context.store(), scope, name, context.complete(audit))
-        .run(CommandKind.DELETE_SCHEDULE, ScheduleAdminSql.DELETE);
+    return run(CommandKind.DELETE_SCHEDULE, ScheduleAdminSql.DELETE, scope, name, audit);
+  }
+
+  private boolean run(CommandKind kind, Script change, String scope, String name, AuditInfo audit) {
+    Identifiers.check("scope", scope);
+    Identifiers.check("name", name);
+    SettingCommand command = new SettingCommand(kind, scope, context.complete(audit), name);
+    command.binds().set(ScheduleAdminSql.SCOPE_ID, scope).set(ScheduleAdminSql.NAME, name);
+    return command.run(
+        context,
+        Script.of(ScheduleAdminSql.LOCK),
+        (locked, state) -> {
+          if (locked.of(ScheduleAdminSql.LOCK).isEmpty()) {
+            throw new FenceException(Problem.SCHEDULE_NOT_FOUND);
+          }
+        },
+        change);
   }
 }

@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
-import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.Results;
@@ -46,12 +45,8 @@ public final class ScopeDisabler {
         command
             .binds(List.of(CommandPreambleSql.NO_WORK))
             .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(timeout));
-    return LockTimeouts.translate(
-        () ->
-            OwnTransaction.run(
-                operator,
-                "Disabling a scope",
-                transaction -> disable(transaction, command, binds)));
+    return LockTimeouts.inTransaction(
+        operator, "Disabling a scope", transaction -> disable(transaction, command, binds));
   }
 
   /** Returns the number of jobs that {@link #disable} would suspend, without locking or writing. */
@@ -87,15 +82,11 @@ public final class ScopeDisabler {
       return 0;
     }
     long suspended =
-        new RoundTrip()
-            .add(DisableSql.DISABLE, binds)
-            .send(transaction, null)
+        RoundTrip.execute(transaction, DisableSql.DISABLE, binds)
             .of(DisableSql.SUSPEND_ALL)
             .single()
             .get(DisableSql.SUSPENDED);
-    new RoundTrip()
-        .add(CommandSql.RECORD, binds.set(CommandSql.AFFECTED, suspended))
-        .send(transaction, null);
+    RoundTrip.execute(transaction, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, suspended));
     return suspended;
   }
 

@@ -9,6 +9,7 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
@@ -98,16 +99,18 @@ final class SearchSql {
   static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
   static final Param<Integer> EXAMINE = param("examine", SQLDataType.INTEGER);
 
+  private static final Field<Long> SCOPE_KEY = named("scope_key", SQLDataType.BIGINT);
+
   /** One row per scope in the batch. */
-  static final Table<?> GIVEN_SCOPES = table("unnest({0})", SCOPE_KEYS).as("given", "scope_key");
+  static final Table<?> GIVEN_SCOPES =
+      table("unnest({0})", SCOPE_KEYS).as("given", SCOPE_KEY.getName());
 
-  static final Field<Long> GIVEN = field(name("given", "scope_key"), SQLDataType.BIGINT);
-  private static final Field<Long> SCOPE_KEY =
-      field(name("examined", "scope_key"), SQLDataType.BIGINT);
+  static final Field<Long> GIVEN =
+      field(name(GIVEN_SCOPES.getName(), SCOPE_KEY.getName()), SCOPE_KEY.getDataType());
 
-  static final Field<UUID> ID = field(name("examined", "id"), SQLDataType.UUID);
-  static final Field<Integer> NUMBER = field(name("examined", "number"), SQLDataType.INTEGER);
-  static final Field<Boolean> MATCHES = field(name("job", "matches"), SQLDataType.BOOLEAN);
+  static final Field<UUID> ID = named("id", SQLDataType.UUID);
+  static final Field<Integer> NUMBER = named("number", SQLDataType.INTEGER);
+  static final Field<Boolean> MATCHES = named("matches", SQLDataType.BOOLEAN);
 
   /** Makes the batch of scopes visible to row-level security. */
   static final Statement PREAMBLE =
@@ -160,27 +163,31 @@ final class SearchSql {
   }
 
   private static Statement query(Select<Record2<Long, UUID>> source) {
-    Field<UUID> id = field(name("source", "id"), SQLDataType.UUID);
-    Field<Long> scopeKey = field(name("source", "scope_key"), SQLDataType.BIGINT);
+    Table<?> candidates = source.asTable("source", SCOPE_KEY.getName(), ID.getName());
+    Field<UUID> id = column(candidates, ID);
     Table<?> examined =
-        select(scopeKey, id, rowNumber().over().orderBy(id.desc()).as("number"))
-            .from(source.asTable("source", "scope_key", "id"))
+        select(column(candidates, SCOPE_KEY), id, rowNumber().over().orderBy(id.desc()).as(NUMBER))
+            .from(candidates)
             .orderBy(id.desc())
             .limit(EXAMINE)
             .asTable("examined");
     Table<?> job =
-        WorkViewSql.ofAnyScope(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY).and(WORK_STATE.WORK_ID.eq(ID)))
+        WorkViewSql.ofAnyScope(
+                WORK_STATE
+                    .SCOPE_KEY
+                    .eq(column(examined, SCOPE_KEY))
+                    .and(WORK_STATE.WORK_ID.eq(column(examined, ID))))
             .offset(inline(0))
             .asTable("job");
     return Statement.ofRows(
-        select(ID, NUMBER, field(matches(job)).as(MATCHES))
+        select(column(examined, ID), column(examined, NUMBER), field(matches(job)).as(MATCHES))
             .select(WorkViewSql.COLUMNS.stream().map(c -> column(job, c)).toList())
             .from(examined)
             .leftJoin(lateral(job))
             .on(trueCondition())
             .where(matches(job))
-            .or(NUMBER.eq(EXAMINE))
-            .orderBy(ID.desc()));
+            .or(column(examined, NUMBER).eq(EXAMINE))
+            .orderBy(column(examined, ID).desc()));
   }
 
   private static Condition matches(Table<?> job) {

@@ -188,7 +188,7 @@ public final class StoreOperator implements WorkOperator {
   }
 
   private FlowCommand flow(FlowTarget target, AuditInfo audit) {
-    return new FlowCommand(context, context.store(), target, context.complete(audit));
+    return new FlowCommand(context, target, context.complete(audit));
   }
 
   @Override

@@ -32,9 +32,7 @@ record Workers(OperatorContext context) {
         context.dataSource(),
         "Draining or resuming a worker",
         connection ->
-            !new RoundTrip()
-                .add(WorkerListSql.REQUEST, binds)
-                .send(connection, null)
+            !RoundTrip.execute(connection, WorkerListSql.REQUEST, binds)
                 .of(WorkerListSql.SET_DRAINING)
                 .isEmpty());
   }

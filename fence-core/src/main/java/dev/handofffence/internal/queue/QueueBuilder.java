@@ -116,7 +116,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null
-            ? StoreIdentity.of(storeId, epoch)
+            ? new StoreIdentity(storeId, epoch)
             : ActiveStore.find(database, storeId, epoch);
     return new QueueContext(
         store,

@@ -43,6 +43,6 @@ public record NamedSavepoint(Statement set, Statement release, Statement rollbac
   }
 
   private static void execute(Connection transaction, Statement... statements) throws SQLException {
-    new RoundTrip().add(Script.of(statements), new Binds()).send(transaction, null);
+    RoundTrip.execute(transaction, Script.of(statements), new Binds());
   }
 }

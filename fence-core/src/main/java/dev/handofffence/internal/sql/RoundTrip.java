@@ -44,7 +44,18 @@ public final class RoundTrip {
 
   /** Executes one query without parameters. */
   public static Rows query(Connection connection, Statement query) throws SQLException {
-    return new RoundTrip().add(Script.of(query), new Binds()).send(connection, null).of(query);
+    return query(connection, query, new Binds());
+  }
+
+  public static Rows query(Connection connection, Statement query, Binds binds)
+      throws SQLException {
+    return execute(connection, Script.of(query), binds).of(query);
+  }
+
+  /** Executes one script that cannot be canceled. */
+  public static Results execute(Connection connection, Script script, Binds binds)
+      throws SQLException {
+    return new RoundTrip().add(script, binds).send(connection, null);
   }
 
   public RoundTrip add(Script script, Binds values) {

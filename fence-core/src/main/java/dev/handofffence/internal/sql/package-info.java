@@ -10,7 +10,7 @@
  *     Statement.ofRows(select(LEASES).from(DISPATCH).where(DISPATCH.LEASE_OWNER.eq(OWNER)));
  * static final Script SCRIPT = Script.of(PREAMBLE, COUNT);
  *
- * Results results = new RoundTrip().add(SCRIPT, new Binds().set(OWNER, id)).send(connection, null);
+ * Results results = RoundTrip.execute(connection, SCRIPT, new Binds().set(OWNER, id));
  * int leases = results.of(COUNT).single().get(LEASES);
  * }</pre>
  *

@@ -34,12 +34,9 @@ public final class ActiveStore {
         AutocommitConnection.withAnyIsolation(
             database, "Reading the store identity", ActiveStore::read);
     UUID active = epoch == null ? row.getActiveEpoch() : epoch;
-    StoreIdentity expected = StoreIdentity.of(storeId == null ? row.getStoreId() : storeId, active);
-    StoreCheck.problem(row, expected)
-        .ifPresent(
-            problem -> {
-              throw new FenceException(problem);
-            });
+    StoreIdentity expected =
+        new StoreIdentity(storeId == null ? row.getStoreId() : storeId, active);
+    StoreCheck.verify(row, expected);
     return expected;
   }
 

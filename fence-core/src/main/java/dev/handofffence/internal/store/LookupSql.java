@@ -180,9 +180,7 @@ public final class LookupSql {
       throws SQLException {
     Binds binds =
         new Binds().set(SCOPE_KEY, ScopeKey.of(scope)).set(KEY, key).set(CONTRACT_NAME, contract);
-    return new RoundTrip()
-        .add(BY_KEY, binds)
-        .send(connection, null)
+    return RoundTrip.execute(connection, BY_KEY, binds)
         .of(FIND)
         .optional()
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // scope keys can collide

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.store;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
@@ -43,6 +44,14 @@ public final class StoreCheck {
                     store.getMinReaderVersion() > store.getMinWriterVersion()
                         || store.getMinWriterVersion() > store.getSchemaVersion(),
                     Problem.SCHEMA_INCONSISTENT));
+  }
+
+  /** Like {@link #require}, for application calls: throws a {@link FenceException}. */
+  public static void verify(@Nullable StoreRecord store, StoreIdentity expected) {
+    Optional<Problem> problem = problem(store, expected);
+    if (problem.isPresent()) {
+      throw new FenceException(problem.get());
+    }
   }
 
   private static Optional<Problem> when(boolean applies, Problem problem) {

@@ -20,10 +20,6 @@ public record StoreIdentity(UUID storeId, UUID epoch) {
 
   /** Returns the identity for recording evidence, which workers of any epoch may do. */
   public StoreIdentity inEpochOf(@Nullable StoreRecord store) {
-    return store == null ? this : of(storeId, store.getActiveEpoch());
-  }
-
-  public static StoreIdentity of(UUID storeId, UUID epoch) {
-    return new StoreIdentity(storeId, epoch);
+    return store == null ? this : new StoreIdentity(storeId, store.getActiveEpoch());
   }
 }

@@ -80,8 +80,8 @@ class ClaimIdentityTest {
 
     StoreIdentity identity(StoreIdentity ours) {
       return this == STORE
-          ? StoreIdentity.of(UUID.randomUUID(), ours.epoch())
-          : StoreIdentity.of(ours.storeId(), UUID.randomUUID());
+          ? new StoreIdentity(UUID.randomUUID(), ours.epoch())
+          : new StoreIdentity(ours.storeId(), UUID.randomUUID());
     }
   }
 

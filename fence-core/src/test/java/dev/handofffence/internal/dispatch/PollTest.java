@@ -147,7 +147,7 @@ class PollTest {
 
   @Test
   void differentStore_isRejected() {
-    StoreIdentity other = StoreIdentity.of(UUID.randomUUID(), store.identity().epoch());
+    StoreIdentity other = new StoreIdentity(UUID.randomUUID(), store.identity().epoch());
 
     assertThatThrownBy(() -> limit(other).poll(dispatcher))
         .isInstanceOfSatisfying(

@@ -129,9 +129,9 @@ class CommandLeaseTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     StoreIdentity store = fixture.store.identity();
 
-    assertThat(refusalOf(StoreIdentity.of(UUID.randomUUID(), store.epoch()), work))
+    assertThat(refusalOf(new StoreIdentity(UUID.randomUUID(), store.epoch()), work))
         .isEqualTo(Problem.STORE_MISMATCH);
-    assertThat(refusalOf(StoreIdentity.of(store.storeId(), UUID.randomUUID()), work))
+    assertThat(refusalOf(new StoreIdentity(store.storeId(), UUID.randomUUID()), work))
         .isEqualTo(Problem.EPOCH_MISMATCH);
     assertThat(fixture.store.state(work)).isEqualTo("ready");
   }

@@ -233,7 +233,7 @@ class EnqueueBatcherTest {
   }
 
   private Enqueuer withMaxWait(Duration maxWait) {
-    return new Enqueuer(StoreIdentity.of(fixture.storeId, fixture.epoch), gate, 1024, maxWait);
+    return new Enqueuer(new StoreIdentity(fixture.storeId, fixture.epoch), gate, 1024, maxWait);
   }
 
   private CompletableFuture<EnqueueResult> enqueue(String key, String payload) {

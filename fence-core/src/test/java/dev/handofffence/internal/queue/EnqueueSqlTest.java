@@ -42,7 +42,7 @@ class EnqueueSqlTest {
   /** The epoch can be rotated between the diagnosis and the second insert. */
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
-    StoreIdentity rotated = StoreIdentity.of(database.store().storeId(), UUID.randomUUID());
+    StoreIdentity rotated = new StoreIdentity(database.store().storeId(), UUID.randomUUID());
     EnqueueSql sql = EnqueueSql.OWN;
     try (Connection connection = database.runtime().getConnection()) {
       sql.insert(connection, rotated, requests("c", 1), true);

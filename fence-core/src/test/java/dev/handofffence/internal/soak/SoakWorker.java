@@ -42,7 +42,7 @@ final class SoakWorker {
 
   private SoakWorker(String[] arguments) {
     this.url = arguments[0];
-    this.store = StoreIdentity.of(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
+    this.store = new StoreIdentity(UUID.fromString(arguments[1]), UUID.fromString(arguments[2]));
     this.provider = new ProviderClient(Integer.parseInt(arguments[3]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
