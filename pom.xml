@@ -86,6 +86,7 @@
     <jacoco.version>0.8.15</jacoco.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson3.version>3.3.0</jackson3.version>
+    <jackson3.oldest.version>3.0.2</jackson3.oldest.version>
     <checker-qual.version>3.55.1</checker-qual.version>
     <jakarta.xml.bind.version>4.0.2</jakarta.xml.bind.version>
     <jooq.version>3.19.39</jooq.version><!-- latest release line that supports JDK 17 -->
@@ -113,8 +114,8 @@
     <fence.test.groups/>
     <fence.test.excludedGroups>slow,scale</fence.test.excludedGroups>
     <fence.browser/>
-    <!-- Each test JVM starts its own PostgreSQL server. -->
-    <forkCount>2</forkCount>
+    <!-- Each test JVM starts its own PostgreSQL server. Modules build in parallel instead: see .mvn/maven.config. -->
+    <forkCount>1</forkCount>
     <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. JaCoCo prepends its agent to this property. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
 
@@ -607,6 +608,7 @@
       <id>full</id>
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
+        <forkCount>2</forkCount>
         <fence.browser>required</fence.browser>
         <errorprone.tests>${errorprone.main}</errorprone.tests>
       </properties>
@@ -631,7 +633,7 @@
         <module>internal/benchmarks</module>
       </modules>
     </profile>
-    <!-- mvn -q -Pbenchmarks -Dbench=all: builds and runs the benchmarks. -->
+    <!-- mvn -q -T1 -Pbenchmarks -Dbench=all: builds and runs the benchmarks. -->
     <profile>
       <id>bench</id>
       <activation>
@@ -826,7 +828,7 @@
       </build>
     </profile>
 
-    <!-- mvn -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
+    <!-- mvn -T1 -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <properties>

@@ -121,7 +121,7 @@
       </properties>
     </profile>
 
-    <!-- mvn -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
+    <!-- mvn -T1 -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->
     <profile>
       <id>getting-started</id>
       <build>

@@ -14,6 +14,7 @@
   <description>A PostgreSQL job queue with a transactional check before each external effect, including its schema migrations.</description>
 
   <properties>
+    <forkCount>3</forkCount><!-- most modules wait for this one, and its tests often wait for a lock or a poll -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
   </properties>
@@ -250,12 +251,43 @@
     <profile>
       <id>full</id>
       <properties>
-        <forkCount>3</forkCount><!-- slow tests often wait for other processes -->
         <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
         <coverage.data>${project.build.directory}/coverage/${maven.build.timestamp}.exec</coverage.data>
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <!-- Repeats the JSON tests on the oldest supported Jackson 3, which Spring Boot 4.0 uses. -->
+              <execution>
+                <id>oldest-jackson-3</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>JsonCodecTest,PayloadCodecsTest</test>
+                  <forkCount>1</forkCount>
+                  <reportNameSuffix>oldest-jackson-3</reportNameSuffix>
+                  <classpathDependencyExcludes>tools.jackson.core:jackson-core,tools.jackson.core:jackson-databind</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>tools.jackson.core</groupId>
+                      <artifactId>jackson-databind</artifactId>
+                      <version>${jackson3.oldest.version}</version>
+                      <exclusions>
+                        <exclusion><!-- shared with Jackson 2 -->
+                          <groupId>com.fasterxml.jackson.core</groupId>
+                          <artifactId>jackson-annotations</artifactId>
+                        </exclusion>
+                      </exclusions>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>

@@ -96,7 +96,7 @@
   </dependencies>
 
   <profiles>
-    <!-- The other half of the parent's profile: mvn -q -Pbenchmarks -Dbench=all -->
+    <!-- The other half of the parent's profile: mvn -q -T1 -Pbenchmarks -Dbench=all -->
     <profile>
       <id>bench</id>
       <activation>

@@ -124,6 +124,17 @@
         <directory>../../modules/fence-spring-boot-starter/src/test/resources</directory>
       </testResource>
     </testResources>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <testExcludes>
+            <testExclude>**/PublicApiTest.java</testExclude><!-- reads the starter's directories -->
+          </testExcludes>
+        </configuration>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>

@@ -1,5 +1,4 @@
 package dev.handofffence.shop;
-import org.junit.jupiter.api.Tag;
 
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.shop.WorkerProcess.Point;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -79,7 +79,7 @@ public final class Benchmarks {
               database.describe()));
       report.addNote(
           Report.format(
-              "`mvn -q -Pbenchmarks -Dbench=%s -Dbench.scale=%s%s`",
+              "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.scale=%s%s`",
               String.join(",", selection), scale, shortMode ? " -Dbench.short" : ""));
       runRounds(database);
       if (isSelected("workers")) {

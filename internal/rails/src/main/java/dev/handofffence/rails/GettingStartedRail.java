@@ -36,6 +36,7 @@ record GettingStartedRail(Versions versions) implements Rail {
   private static List<String> tutorialArguments(RailRun run, Repository repository) {
     return List.of(
         "install",
+        "-T1", // the tutorials need modules on which consumer-it does not depend
         "-Pgetting-started",
         "-Dmaven.install.skip",
         "-Drevision=" + repository.version(),
