@@ -22,6 +22,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
@@ -45,6 +46,22 @@ class FailoverRecoveryTest {
     assertThat(operator.list(WorkFilter.byId(work.providerKey()), 10))
         .extracting(WorkView::workId, WorkView::providerKey)
         .containsExactly(tuple(work.id(), work.providerKey()));
+  }
+
+  /** A failover also rewinds the application's sequences. */
+  @Test
+  void keyOfALostJob_isChargedAgainOnlyWithAnotherPayload() {
+    List<Integer> charges = new ArrayList<>();
+    for (String payload : List.of("10 EUR", "10 EUR", "25 EUR")) {
+      merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", payload));
+      merchant.run();
+      charges.add(merchant.charges("order").get(1));
+      database.executeWithoutTriggers(
+          "DELETE FROM durable.handoff; DELETE FROM durable.permit; DELETE FROM durable.work");
+      failOver();
+    }
+
+    assertThat(charges).containsExactly(1, 1, 2);
   }
 
   @Test

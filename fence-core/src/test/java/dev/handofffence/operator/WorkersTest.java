@@ -36,8 +36,11 @@ class WorkersTest {
       assertThat(listed.drainRequestedAt()).isEmpty();
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 
+      assertThat(fixture.operator().dryRun().drain(listed.workerId())).isTrue();
+      assertThat(fixture.operator().workers().get(0).drainRequestedAt()).isEmpty();
       assertThat(fixture.operator().drain(listed.workerId())).isTrue();
       await(running, State.DRAINING);
+      assertThat(fixture.operator().dryRun().resume(listed.workerId())).isTrue();
       assertThat(fixture.operator().workers().get(0).drainRequestedAt()).isPresent();
 
       assertThat(fixture.operator().resume(listed.workerId())).isTrue();

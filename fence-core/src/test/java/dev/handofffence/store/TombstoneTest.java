@@ -20,6 +20,7 @@ import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -30,6 +31,22 @@ class TombstoneTest {
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
   private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
   private final WorkQueue queue = fixture.store.queue().scope(Store.SCOPE);
+
+  @Test
+  void jobWithAConflict_isPurgedOnlyAfterItIsAcknowledged() {
+    queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
+    queue.cancel(CHARGE, "order-1");
+    queue.complete(CHARGE, "order-1", "pi_1", Evidence.applied("paid"));
+
+    purgeAfter(Duration.ofDays(2));
+    assertThat(queue.find(CHARGE, "order-1").orElseThrow().isPurged()).isFalse();
+
+    fixture
+        .operator()
+        .acknowledge(fixture.operator().conflicts().get(0), AuditInfo.reason("refunded"));
+    purgeAfter(Duration.ofDays(2));
+    assertThat(queue.find(CHARGE, "order-1").orElseThrow().isPurged()).isTrue();
+  }
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})

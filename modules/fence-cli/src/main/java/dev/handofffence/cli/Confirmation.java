@@ -1,4 +1,6 @@
 package dev.handofffence.cli;
+import java.util.function.UnaryOperator;
+import java.util.Objects;
 
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
@@ -17,6 +19,11 @@ final class Confirmation {
       names = {"-y", "--yes"},
       description = "Skips the confirmation prompt. Required without a terminal.")
   boolean skipsPrompt;
+
+private final UnaryOperator<String> terminal;
+
+/** The terminal maps a prompt to its answer. */
+Confirmation(UnaryOperator<String> terminal) { this.terminal = terminal; }
 
   /**
    * Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code.
@@ -41,15 +48,15 @@ final class Confirmation {
     return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);
   }
 
-  /** Prompts on the terminal. Without one, the answer is no. */
-  @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+  /** Prompts on the system console. Without one, the answer is empty. */
+@SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+static String readLine(String prompt) {
+ Console console = System.console();
+ return console == null ? "" : Objects.requireNonNullElse(console.readLine("%s", prompt), "");
+}
+
   boolean confirm(StoreCommand command, String question) {
-    if (skipsPrompt) {
-      return true;
-    }
-    Console terminal = System.console();
-    String answer = terminal == null ? null : terminal.readLine("%s [y/N] ", question);
-    if (answer != null && answer.strip().matches("(?i)y|yes")) {
+    if (skipsPrompt || terminal.apply(question + " [y/N] ").strip().matches("(?i)y|yes")) {
       return true;
     }
     command.err().println("Not confirmed; nothing was changed. Pass --yes to skip the prompt.");

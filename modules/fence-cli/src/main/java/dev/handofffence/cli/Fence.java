@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.logging.LogManager;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
@@ -94,13 +95,17 @@ public final class Fence {
     System.setProperty("org.jooq.no-tips", "true");
     PrintWriter out = new PrintWriter(System.out, true, Charset.defaultCharset());
     PrintWriter err = new PrintWriter(System.err, true, Charset.defaultCharset());
-    System.exit(run(System.getenv(), out, err, arguments));
+    System.exit(run(System.getenv(), Confirmation::readLine, out, err, arguments));
   }
 
   /** Runs a command and returns its exit code. */
   static int run(
-      Map<String, String> environment, PrintWriter out, PrintWriter err, String... arguments) {
-    return commandLine(environment)
+      Map<String, String> environment,
+      UnaryOperator<String> terminal,
+      PrintWriter out,
+      PrintWriter err,
+      String... arguments) {
+    return commandLine(environment, terminal)
         .setOut(out)
         .setErr(err)
         .setParameterExceptionHandler((e, given) -> explainUsage(e, err))
@@ -108,11 +113,14 @@ public final class Fence {
         .execute(arguments.length == 0 ? new String[] {"--help"} : arguments);
   }
 
-  static CommandLine commandLine(Map<String, String> environment) {
+  static CommandLine commandLine(Map<String, String> environment, UnaryOperator<String> terminal) {
     IFactory factory =
         new IFactory() {
           @Override
           public <K> K create(Class<K> type) throws Exception {
+            if (type == Confirmation.class) {
+              return type.cast(new Confirmation(terminal));
+            }
             return type == ConnectionOptions.class
                 ? type.cast(new ConnectionOptions(environment))
                 : CommandLine.defaultFactory().create(type);

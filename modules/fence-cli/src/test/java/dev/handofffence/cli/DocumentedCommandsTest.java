@@ -28,7 +28,7 @@ class DocumentedCommandsTest {
 
     assertThat(commands).hasSizeGreaterThan(20);
     for (String command : commands) {
-      assertThatCode(() -> Fence.commandLine(Map.of()).parseArgs(words(command)))
+      assertThatCode(() -> Fence.commandLine(Map.of(), prompt -> "").parseArgs(words(command)))
           .as("fence " + command)
           .doesNotThrowAnyException();
     }

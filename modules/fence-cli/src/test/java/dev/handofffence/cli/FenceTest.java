@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.flywaydb.core.Flyway;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -83,6 +84,28 @@ class FenceTest {
                   .out())
           .contains("1 changed");
     }
+  }
+
+  @Test
+  void jobThatArrivesDuringThePrompt_isNotChanged() {
+    WorkQueue queue =
+        WorkQueue.of(PostgresServer.shared().superuser(SHELL.database)).scope("prompt");
+    queue.enqueueAndCommit(CHARGE.request("previewed", "a note"));
+    UnaryOperator<String> terminal =
+        prompt -> {
+          queue.enqueueAndCommit(CHARGE.request("late", "a note"));
+          return "y";
+        };
+
+    Shell.Result result =
+        Shell.run(
+            SHELL.environment(),
+            terminal,
+            "work cancel --scope prompt --reason mistake".split(" "));
+
+    assertThat(result.out()).contains("1 changed");
+    assertThat(SHELL.fence("work", "cancel", "late", "--reason", "cleanup").out())
+        .contains("1 changed");
   }
 
   @Test

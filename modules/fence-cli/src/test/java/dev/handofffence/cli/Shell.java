@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Runs the CLI against a dedicated database with its own roles. */
@@ -41,10 +42,20 @@ final class Shell implements AutoCloseable {
   }
 
   static Result run(Map<String, String> environment, String... arguments) {
+    return run(environment, prompt -> "", arguments);
+  }
+
+  static Result run(
+      Map<String, String> environment, UnaryOperator<String> terminal, String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int exit =
-        Fence.run(environment, new PrintWriter(out, true), new PrintWriter(err, true), arguments);
+        Fence.run(
+            environment,
+            terminal,
+            new PrintWriter(out, true),
+            new PrintWriter(err, true),
+            arguments);
     return new Result(exit, out.toString(), err.toString());
   }
 
