@@ -59,7 +59,11 @@ final class CrashFixture implements AutoCloseable {
   }
 
   void enqueue(ProviderSafety safety) {
-    requests.put(safety, Store.request(BreakpointExecutor.definition(safety)));
+    enqueue(safety, Duration.ZERO);
+  }
+
+  void enqueue(ProviderSafety safety, Duration delay) {
+    requests.put(safety, Store.request(BreakpointExecutor.definition(safety)).delay(delay));
     jobs.put(safety, send(safety));
   }
 
@@ -72,7 +76,7 @@ final class CrashFixture implements AutoCloseable {
     var request = Objects.requireNonNull(requests.get(safety));
     UUID work = store.queue().scope(Store.SCOPE).enqueueAndCommit(request).workId();
     observations.enqueued(
-        request.contract().name() + "/" + request.key(), work, Duration.ZERO, null);
+        request.contract().name() + "/" + request.key(), work, request.delay(), null);
     return work;
   }
 
@@ -150,8 +154,12 @@ final class CrashFixture implements AutoCloseable {
   void proveNotApplied(ProviderSafety safety) {
     assertChangedOne(store.operator().resolve(only(safety), Evidence.notApplied(), TICKET));
     if (state(safety).startsWith("suspended")) {
-      assertChangedOne(store.operator().retry(only(safety), TICKET));
+      retry(safety);
     }
+  }
+
+  void retry(ProviderSafety safety) {
+    assertChangedOne(store.operator().retry(only(safety), TICKET));
   }
 
   private WorkFilter only(ProviderSafety safety) {

@@ -175,6 +175,78 @@ enum Fault {
     }
   },
 
+  RECOVERY_IGNORES_THE_HANDOFF_RECORD(Rule.RECOVERY_FOLLOWS_THE_HANDOFF_RECORD) {
+    @Override
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      fixture.hold(Breakpoint.HANDED_OFF);
+      fixture.loseLeases();
+    }
+
+    @Override
+    List<Mutation> mutations() {
+      return List.of(new Mutation("dispatch/HandoffRecordSql", "handoffs.eq(", "handoffs.ge("));
+    }
+  },
+
+  CANCELLATION_DROPS_THE_START_TIME(Rule.START_TIME_IS_KEPT) {
+    @Override
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED, Duration.ofDays(30));
+      fixture.cancel(PROVIDER_KEYED);
+      fixture.retry(PROVIDER_KEYED);
+      fixture.recover();
+    }
+
+    @Override
+    List<Mutation> mutations() {
+      return List.of(
+          new Mutation(
+              "dispatch/TransitionRulesSql", "greatest(now, job.get(DISPATCH.NOT_BEFORE))", "now"));
+    }
+  },
+
+  HANDOFF_IGNORES_EVIDENCE(Rule.EVIDENCE_REFUSES_HANDOFFS) {
+    @Override
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(PROVIDER_KEYED);
+      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      fixture.loseLeases();
+      HeldWorker next = fixture.hold(Breakpoint.STARTED);
+      late.resume();
+      next.resume();
+    }
+
+    @Override
+    List<Mutation> mutations() {
+      return List.of(
+          new Mutation(
+              "handoff/HandoffRowsSql",
+              "condition(DISPATCH.CONFIRMED)",
+              "org.jooq.impl.DSL.falseCondition()"));
+    }
+  },
+
+  CONFLICT_IS_NOT_STORED(Rule.CONTRADICTION_IS_A_CONFLICT) {
+    @Override
+    void runScenario(CrashFixture fixture) throws Exception {
+      fixture.enqueue(RECONCILE_BEFORE_RETRY);
+      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      fixture.loseLeases();
+      fixture.proveNotApplied(RECONCILE_BEFORE_RETRY);
+      fixture.observations.wronglyResolved(fixture.work(RECONCILE_BEFORE_RETRY));
+      HeldWorker next = fixture.hold(Breakpoint.STARTED);
+      late.resume();
+      next.resume();
+    }
+
+    @Override
+    List<Mutation> mutations() {
+      return List.of(
+          new Mutation("operator/OutcomeRecorder", "if (conflict != null)", "if (false)"));
+    }
+  },
+
   DUPLICATE_IS_ENQUEUED_AGAIN(Rule.DISPATCH_ROW_HAS_A_JOB) {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {

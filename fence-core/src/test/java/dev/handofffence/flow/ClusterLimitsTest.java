@@ -18,7 +18,7 @@ import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.FlowTarget;
-import dev.handofffence.testing.history.FlowHistory;
+import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -130,22 +130,11 @@ class ClusterLimitsTest {
       nodes.forEach(ChildJvm::kill);
     }
 
-    FlowHistory all = new FlowHistory(flow.store.database.superuser(), false);
-    FlowHistory scope = new FlowHistory(flow.store.database.superuser(), true);
-    String shares =
-        "(SELECT count(*) AS n FROM durable.permit WHERE scope_key <> durable.scope_key('alone') GROUP BY scope_key) s";
-    System.out.printf(
-        "seed %d: concurrency %d and %d, rate %d and %d, shares %s%n",
-        seed,
-        all.maxConcurrency(),
-        scope.maxConcurrency(),
-        all.maxPermitsPer(PERIOD),
-        scope.maxPermitsPer(PERIOD),
-        flow.store.database.queryValue("SELECT array_agg(n) FROM " + shares));
-    assertThat(all.maxConcurrency()).isBetween(1, 4);
-    assertThat(scope.maxConcurrency()).isBetween(1, 2);
-    assertThat(all.maxPermitsPer(PERIOD)).isBetween(1, 40);
-    assertThat(scope.maxPermitsPer(PERIOD)).isBetween(1, 20);
+    assertThat(
+            flow.store.database.queryValue(
+                "SELECT concat_ws(' ', concurrency, rate, period, scope_concurrency, scope_rate, scope_period) FROM durable.provider JOIN durable.provider_contract USING (provider)"))
+        .isEqualTo("4 40 00:00:00.5 2 20 00:00:00.5");
+    assertThat(HistoryChecker.check(flow.store.database.superuser())).as("seed %d", seed).isEmpty();
   }
 
   /** The test moves the limiter's clock, so the result does not depend on the machine's speed. */

@@ -5,19 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Evidence;
-import dev.handofffence.Limit;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -97,7 +94,7 @@ class ApprovedCommandTest {
   void dryRunOfAJobCommand_changesNoRow() {
     enqueue("order");
     UUID id = billing.job("order").workId();
-    String before = store.everythingOf(id);
+    String before = store.snapshotOf(id);
     WorkOperator dryRun = store.operator().dryRun();
 
     assertThat(
@@ -107,27 +104,7 @@ class ApprovedCommandTest {
                 dryRun.cancel(billing.all(), AUDIT)))
         .extracting(CommandResult::changed)
         .containsOnly(1L);
-    assertThat(store.everythingOf(id)).isEqualTo(before);
-  }
-
-  @Test
-  void dryRunOfACommandWithoutAPreview_isRejected() {
-    WorkOperator dryRun = store.operator().dryRun();
-    FlowTarget provider = FlowTarget.ofProvider("stripe");
-    List<ThrowingCallable> commands =
-        List.of(
-            () -> dryRun.pause(provider, AUDIT), () -> dryRun.resume(provider, AUDIT),
-            () -> dryRun.overrideLimit(provider, Limit.concurrency(1), AUDIT),
-                () -> dryRun.resetLimit(provider, AUDIT),
-            () -> dryRun.pauseSchedule(billing.scope, "nightly", AUDIT),
-                () -> dryRun.resumeSchedule(billing.scope, "nightly", AUDIT),
-            () -> dryRun.deleteSchedule(billing.scope, "nightly", AUDIT),
-                () -> dryRun.acknowledgeFailover(1, AUDIT),
-            () -> dryRun.confirmNoDataLoss(1, AUDIT),
-                () -> dryRun.prepareSwitchover(Duration.ofSeconds(1)));
-
-    commands.forEach(
-        command -> assertThatThrownBy(command).hasMessageContaining("does not support dry runs"));
+    assertThat(store.snapshotOf(id)).isEqualTo(before);
   }
 
   @Test

@@ -13,7 +13,7 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.testing.history.ScheduleHistory;
+import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,7 +108,7 @@ class ScheduleClusterTest {
       nodes.forEach(ChildJvm::kill);
     }
 
-    assertThat(new ScheduleHistory(store.database.superuser()).violations()).isEmpty();
+    assertThat(HistoryChecker.check(store.database.superuser())).isEmpty();
     assertThat(store.database.queryValue("SELECT sum(skipped_runs) FROM durable.schedule"))
         .isEqualTo("0");
     assertThat(

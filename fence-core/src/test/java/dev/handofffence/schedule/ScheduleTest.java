@@ -21,7 +21,7 @@ import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.ScheduleView.Status;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.testing.history.ScheduleHistory;
+import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -57,7 +57,7 @@ class ScheduleTest {
 
   @AfterEach
   void checkHistory() throws SQLException {
-    assertThat(new ScheduleHistory(store.database.superuser()).violations()).isEmpty();
+    assertThat(HistoryChecker.check(store.database.superuser())).isEmpty();
   }
 
   @Test

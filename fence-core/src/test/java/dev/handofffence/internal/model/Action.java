@@ -22,6 +22,14 @@ enum Action {
   COMPLETE,
   /** The holder of the last claim, which is no longer current, reports that nothing was sent. */
   REPORT_LATE,
+  /** The holder of a lost claim reports a success. */
+  SUCCEED_LATE,
+  /** The holder of a lost claim reports a pending outcome. */
+  PENDING_LATE,
+  /** A webhook reports the rejection of the applied operation. */
+  REVERSE,
+  RESCHEDULE,
+  START_TIME_ARRIVES,
   SETTLE_OVERDUE,
   CANCEL,
   PROVE_APPLIED,
@@ -60,7 +68,10 @@ enum Action {
       case DEADLINE_PASSES -> !t.hasEnded() && !t.deadlinePassed;
       case ROTATE_EPOCH -> !t.isOfOlderEpoch();
       case DISABLE_SCOPE -> !t.scopeDisabled;
-      case COMPLETE -> !t.hasEnded() && !t.confirmed;
+      case COMPLETE -> !t.hasSucceeded() && !t.confirmed;
+      case SUCCEED_LATE, PENDING_LATE -> t.unreported > 0;
+      case REVERSE -> t.hasSucceeded() && !t.conflict;
+      case START_TIME_ARRIVES -> t.isScheduled();
       default -> exit == null || isClaimed;
     };
   }
@@ -80,23 +91,41 @@ enum Action {
         return "claim %d, attempt %d".formatted(t.generation, t.attempt);
       }
       case HAND_OFF -> {
-        String result = handOff(t);
+        String result = handOff(t, transitions);
         if (result.equals(PREPARED)) {
           t.ledger |= 1 << t.generation;
         }
         return result;
       }
       case REPORT_LATE -> {
-        transitions.reportLate(t, t.lastPermit());
+        transitions.reportLate(t, t.lastPermit(), Exit.RETRY);
+        t.unreported = 0;
+        return "late";
+      }
+      case SUCCEED_LATE, PENDING_LATE -> {
+        transitions.reportLate(
+            t, t.unreported, this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
+        t.unreported = 0;
         return "late";
       }
       case COMPLETE -> {
-        transitions.confirm(t);
+        transitions.complete(t);
+        if (t.isFailedOrCanceled()) {
+          return "conflict";
+        }
         return t.hasEnded() ? "completed" : "recorded";
       }
+      case REVERSE -> {
+        t.conflict = true;
+        return "conflict";
+      }
+      case START_TIME_ARRIVES -> t.beforeStartTime = false;
       case SETTLE_OVERDUE -> {
         if (!transitions.isOverdue(t)) {
           return NOTHING;
+        }
+        if (t.dispatch == Dispatch.LEASED) {
+          t.unreported = t.generation;
         }
         transitions.settleOverdue(t);
         return state(t);
@@ -129,14 +158,14 @@ enum Action {
   }
 
   /** Returns the refusal that comes first (section 6 of the protocol). */
-  private static String handOff(Tables t) {
+  private static String handOff(Tables t, Transitions transitions) {
     if (t.scopeDisabled) {
       return "scope_disabled";
     } else if (t.hasEnded()) {
       return "work_terminal";
     } else if (t.dispatch != Dispatch.LEASED || t.isOfOlderEpoch()) {
       return "claim_lost";
-    } else if (t.confirmed) {
+    } else if (transitions.refusesHandoff(t)) {
       return "effect_confirmed";
     } else if (t.cancelRequested) {
       return "cancellation_requested";
@@ -150,6 +179,7 @@ enum Action {
     boolean isAllowed =
         switch (this) {
           case CANCEL -> transitions.mayCancel(t);
+          case RESCHEDULE -> transitions.mayReschedule(t);
           case PROVE_APPLIED, PROVE_NOT_APPLIED -> transitions.mayProve(t);
           case RUN_AGAIN -> transitions.mayRetry(t);
           default -> transitions.mayRelease(t);
@@ -159,6 +189,7 @@ enum Action {
     }
     switch (this) {
       case CANCEL -> transitions.cancel(t);
+      case RESCHEDULE -> transitions.reschedule(t);
       case PROVE_APPLIED -> transitions.proveApplied(t);
       case PROVE_NOT_APPLIED -> transitions.proveNotApplied(t);
       case RUN_AGAIN -> transitions.retry(t);

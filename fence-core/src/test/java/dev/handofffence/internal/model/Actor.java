@@ -60,6 +60,18 @@ final class Actor {
   /** The handoff's transaction was lost in a crash, so its id can be reused. */
   boolean isForgotten;
 
+  /** A failover or restore lost the claim. */
+  boolean isLost;
+
+  /** A failover or restore lost the verified handoff record. */
+  boolean lostRecord;
+
+  /** The outcome has committed, although the worker may not know it. */
+  boolean hasReported;
+
+  /** Found no handoff record before locking the job. Set only if a rule is disabled. */
+  boolean sawNoRecord;
+
   // An operator command
   Proof evidence = Proof.NONE;
   int revision = -1;
@@ -69,6 +81,10 @@ final class Actor {
     generation = bits.number(generation, 3);
     exit = bits.constant(exit, EXITS, 4);
     isForgotten = bits.flag(isForgotten);
+    isLost = bits.flag(isLost);
+    lostRecord = bits.flag(lostRecord);
+    hasReported = bits.flag(hasReported);
+    sawNoRecord = bits.flag(sawNoRecord);
   }
 
   /** Packs only whether the observed revision is current, which reduces the state space. */
@@ -91,6 +107,10 @@ final class Actor {
     generation = 0;
     exit = Exit.SUCCEEDED;
     isForgotten = false;
+    isLost = false;
+    lostRecord = false;
+    hasReported = false;
+    sawNoRecord = false;
     evidence = Proof.NONE;
     revision = -1;
   }

@@ -1,5 +1,16 @@
 package dev.handofffence.internal.model;
 
+import static dev.handofffence.internal.model.Action.CANCEL;
+import static dev.handofffence.internal.model.Action.CLAIM;
+import static dev.handofffence.internal.model.Action.HAND_OFF;
+import static dev.handofffence.internal.model.Action.LEASE_ENDS;
+import static dev.handofffence.internal.model.Action.PENDING_LATE;
+import static dev.handofffence.internal.model.Action.PROVE_NOT_APPLIED;
+import static dev.handofffence.internal.model.Action.REJECT;
+import static dev.handofffence.internal.model.Action.RUN_AGAIN;
+import static dev.handofffence.internal.model.Action.SETTLE_OVERDUE;
+import static dev.handofffence.internal.model.Action.SUCCEED;
+import static dev.handofffence.internal.model.Action.SUCCEED_LATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Contract.Safety;
@@ -31,18 +42,47 @@ class ConformanceTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
   void everyShortHistory_endsAsInTheModel(Safety safety) throws Exception {
+    explore(safety, List.of(), EnumSet.allOf(Action.class), STEPS);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MANUAL_RESOLUTION")
+  void evidenceAfterALostLease_endsAsInTheModel(Safety safety) throws Exception {
+    explore(
+        safety,
+        List.of(CLAIM, HAND_OFF, LEASE_ENDS, SETTLE_OVERDUE),
+        EnumSet.of(
+            PROVE_NOT_APPLIED,
+            CLAIM,
+            HAND_OFF,
+            SUCCEED,
+            REJECT,
+            CANCEL,
+            RUN_AGAIN,
+            SUCCEED_LATE,
+            PENDING_LATE),
+        STEPS + 1);
+  }
+
+  /** Compares every history that continues the prefix with up to the given number of steps. */
+  private static void explore(Safety safety, List<Action> prefix, Set<Action> actions, int steps)
+      throws Exception {
     Contract contract = new Contract(safety, 2);
     Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
     Set<String> reached = new HashSet<>();
     Queue<Pair> pairs = new ArrayDeque<>();
     try (Library library = new Library(contract)) {
-      pairs.add(accept(library, transitions));
+      Pair first = accept(library, transitions);
+      for (Action act : prefix) {
+        perform(act, first, library, transitions);
+      }
+      pairs.add(first);
       while (!pairs.isEmpty()) {
         Pair from = pairs.remove();
-        for (Action act : possible(from.tables)) {
+        for (Action act : possible(from.tables).stream().filter(actions::contains).toList()) {
           Pair to = new Pair(from.tables.copy(), library.copy(from.work), with(from.history, act));
           perform(act, to, library, transitions);
-          if (to.history.size() < STEPS && reached.add(to.tables.situation())) {
+          if (to.history.size() < steps && reached.add(to.tables.situation())) {
             pairs.add(to);
           }
         }

@@ -34,4 +34,9 @@ enum Exit {
     this.permit = permit;
     this.isRelease = isRelease;
   }
+
+  /** Returns whether the provider accepted the request. */
+  boolean isEvidence() {
+    return this == SUCCEEDED || this == PENDING;
+  }
 }

@@ -14,8 +14,12 @@ enum Invariant {
   COMMITTED_IS_TRUE("an effect whose handoff is not in the ledger"),
   ENDED_WITHOUT_EFFECT("failed or canceled, and there is an effect"),
   SUCCEEDED_WITH_EFFECT("succeeded, and there is not one effect with one applied permit"),
-  SUCCESS_IS_KEPT("a reported success was discarded"),
-  CLAIMED_ONLY_WHEN_DUE("a permit after the deadline"),
+  EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
+  NO_HANDOFF_AFTER_EVIDENCE("a handoff although the store was told of an effect"),
+  CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),
+  CONFLICT_IS_REAL("a conflict although nobody made a mistake"),
+  AMBIGUITY_HAS_A_CAUSE("a claim that cannot have sent made the job ambiguous"),
+  CLAIMED_ONLY_WHEN_DUE("a permit before the start time or after the deadline"),
   CANCELED_IS_NOT_CLAIMED("a permit of a job whose cancellation had been confirmed"),
   DISABLED_DOES_NOT_RUN("a job that can run in a disabled scope"),
   LATE_CHANGES_NOTHING("a claim that had been taken over or settled changed the job"),
@@ -36,11 +40,21 @@ enum Invariant {
   /** Returns the invariant that the state violates, or null. */
   static @Nullable Invariant brokenIn(State s) {
     Tables now = s.now;
-    boolean endedWithoutEffect = now.work == Work.FAILED || now.work == Work.CANCELED;
-    boolean isForgotten = s.isRestored && now.isOfOlderEpoch(); // it was retried after the backup
-    if (endedWithoutEffect && s.effects > 0 && !isForgotten) {
+    boolean lostRetry = s.isRestored && s.wasRunAgain;
+    boolean isReportedUnknown = lostRetry && (now.isOfOlderEpoch() || now.markedByFailover);
+    if (now.isFailedOrCanceled() && s.effects > 0 && !isReportedUnknown && !s.hasMistake) {
       return ENDED_WITHOUT_EFFECT;
     }
+    if (now.isFailedOrCanceled() && s.hasEvidence && !now.conflict) {
+      return CONTRADICTION_IS_REPORTED;
+    }
+    if (now.conflict && !s.hasMistake && !lostRetry) {
+      return CONFLICT_IS_REAL;
+    }
+    if (!keepsEvidence(s)) {
+      return EVIDENCE_IS_KEPT;
+    }
+
     if (now.work == Work.FAILED && !s.hasBegun && !now.deadlinePassed) {
       return TRIED_BEFORE_GIVEN_UP;
     }
@@ -58,6 +72,14 @@ enum Invariant {
             && (!s.ackedDisable || now.scopeDisabled)
             && (!s.ackedRotation || now.epoch > 0);
     return acknowledgmentsHold ? null : ACKNOWLEDGED_IS_DURABLE;
+  }
+
+  private static boolean keepsEvidence(State s) {
+    return !s.hasEvidence
+        || s.now.hasEnded()
+        || (s.reportedSuccesses == 0
+            ? s.now.ambiguous
+            : s.now.confirmed && s.now.dispatch == Dispatch.LEASED);
   }
 
   private static int applied(Tables t) {

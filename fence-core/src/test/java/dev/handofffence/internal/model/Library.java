@@ -98,7 +98,8 @@ final class Library implements AutoCloseable {
   Subject copy(Subject original) {
     Subject copy = new Subject(newScope(), UUID.randomUUID());
     String sql = "";
-    for (String table : List.of("scope", "work", "dispatch", "permit", "handoff")) {
+    for (String table :
+        List.of("scope", "work", "dispatch", "permit", "handoff", "outcome", "conflict")) {
       sql +=
           """
           INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
@@ -122,7 +123,9 @@ final class Library implements AutoCloseable {
                  WHEN w.final_state IS NOT NULL THEN concat_ws(' ', w.final_state, 'revision', w.revision)
                  ELSE 'succeeded' END,
             (SELECT string_agg(lease_generation || ':' || state, ' ' ORDER BY lease_generation)
-             FROM durable.permit p WHERE p.scope_key = w.scope_key))
+             FROM durable.permit p WHERE p.scope_key = w.scope_key),
+            'scheduled', ((coalesce(d.not_before, w.not_before) > now()) IS TRUE)::text,
+            'conflict', (EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = w.scope_key))::text)
         FROM durable.store s, durable.work w
                  LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id
         WHERE w.scope_key = %d
@@ -147,22 +150,24 @@ final class Library implements AutoCloseable {
         return handOff(claim(work, t.lastPermit()));
       }
       case REPORT_LATE -> {
-        return text(
-            OutcomeRecorder.finish(
-                leases,
-                runtime,
-                report(work, t.lastPermit(), Exit.RETRY),
-                UUID.randomUUID(),
-                TIMEOUT));
+        return reportLate(work, t.lastPermit(), Exit.RETRY);
+      }
+      case SUCCEED_LATE -> {
+        return reportLate(work, t.unreported, Exit.SUCCEEDED);
+      }
+      case PENDING_LATE -> {
+        return reportLate(work, t.unreported, Exit.PENDING);
       }
       case COMPLETE -> {
-        String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
-        return store
-            .queue(new SingleConnectionDataSource(runtime, true))
-            .scope(work.scope)
-            .complete(definition, key, "webhook", Evidence.applied("a receipt"))
-            .name()
-            .toLowerCase(Locale.ROOT);
+        return complete(work, "webhook", Evidence.applied("a receipt"));
+      }
+      case REVERSE -> {
+        return complete(work, appliedReference(work), Evidence.rejected("returned"));
+      }
+      case START_TIME_ARRIVES -> {
+        store.change("dispatch", work.id, "not_before = now(), due_at = least(due_at, now())");
+        store.change("work", work.id, "not_before = NULL");
+        return "";
       }
       case SETTLE_OVERDUE -> {
         LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
@@ -191,8 +196,35 @@ final class Library implements AutoCloseable {
     return "";
   }
 
+  private String reportLate(Subject work, int generation, Exit exit) throws SQLException {
+    return text(OutcomeRecorder.finish(leases, runtime, report(work, generation, exit), UUID.randomUUID(), TIMEOUT));
+  }
+
+  private String complete(Subject work, String reference, Evidence<String> evidence) {
+    String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
+    return store
+        .queue(new SingleConnectionDataSource(runtime, true))
+        .scope(work.scope)
+        .complete(definition, key, reference, evidence)
+        .name()
+        .toLowerCase(Locale.ROOT);
+  }
+
+  private String appliedReference(Subject work) {
+    return store.database.queryValue(
+        """
+        SELECT coalesce((SELECT min(reference) FROM durable.outcome WHERE scope_key = %1$d AND kind = 'applied'),
+                        (SELECT reference FROM durable.permit WHERE scope_key = %1$d AND state = 'applied'), 'unknown')
+        """
+            .formatted(work.scopeKey()));
+  }
+
+  /** Skips a retry delay, but not the wait for a start time. */
   private String claim(Subject work) throws SQLException {
-    store.makeDue(work.id);
+    store.change(
+        "dispatch",
+        work.id,
+        "due_at = CASE WHEN due_at < now() + interval '6 hours' THEN now() ELSE due_at END");
     long contract =
         Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
     Partition partition = new Partition(contract, work.scopeKey(), (short) 4);
@@ -257,6 +289,8 @@ final class Library implements AutoCloseable {
     WorkFilter only = jobFilter(work.scope, work.id);
     WorkFilter onRevision = only.withRevision(t.revision);
     return switch (act) {
+      case RESCHEDULE ->
+          operator.reschedule(onRevision, Instant.now().plus(Duration.ofHours(12)), TICKET);
       case CANCEL -> operator.cancel(only, TICKET);
       case RUN_AGAIN -> operator.retry(onRevision, TICKET);
       case RELEASE -> operator.releaseAfterRestore(onRevision, TICKET);

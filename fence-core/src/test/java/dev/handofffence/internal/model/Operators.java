@@ -110,6 +110,16 @@ final class Operators extends Steps {
         "releases the job",
         transitions.mayRelease(s.now),
         (n, self) -> transitions.release(n.now, n.isRestored));
+    transact(
+        State.OPERATOR,
+        Transaction.CONFIRM_NO_DATA_LOSS,
+        "confirms that no data was lost",
+        (s.hadLosslessFailover || setup.has(Part.MISTAKES))
+            && transitions.isClearedByNoDataLoss(s.now),
+        (n, self) -> {
+          n.hasMistake |= !n.hadLosslessFailover;
+          transitions.confirmNoDataLoss(n.now);
+        });
     if (setup.has(Part.COMMANDS) && mayRetry()) {
       observation(State.OPERATOR, Proof.NONE);
     }
@@ -126,7 +136,9 @@ final class Operators extends Steps {
     }
     if (s.effects > 0) {
       observation(i, Proof.APPLIED);
-    } else if (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL)) {
+    }
+    boolean isTrue = s.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
+    if (isTrue || (setup.has(Part.MISTAKES) && !s.hasEvidence)) {
       observation(i, Proof.NOT_APPLIED);
     }
   }
@@ -176,9 +188,16 @@ final class Operators extends Steps {
         (n, self) -> {
           switch (evidence) {
             case APPLIED -> transitions.proveApplied(n.now);
-            case NOT_APPLIED -> transitions.proveNotApplied(n.now);
+            case NOT_APPLIED -> {
+              n.hasMistake |= setup.has(Part.MISTAKES) && (s.effects > 0 || canStillSend());
+              transitions.proveNotApplied(n.now);
+            }
             case NONE -> {
               n.wasRunAgain |= n.now.hasEnded();
+              n.wasStartedEarly |=
+                  n.now.beforeStartTime
+                      && n.now.dispatch == Dispatch.READY
+                      && !n.now.isOfOlderEpoch();
               transitions.retry(n.now);
               n.ackedOutcome = false;
               n.ackedCancel = false;

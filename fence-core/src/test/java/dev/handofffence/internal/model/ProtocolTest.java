@@ -10,8 +10,11 @@ import static dev.handofffence.internal.model.Setup.Part.DISABLING;
 import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
 import static dev.handofffence.internal.model.Setup.Part.FENCE;
 import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Part.RESTORE;
 import static dev.handofffence.internal.model.Setup.Part.ROTATION;
+import static dev.handofffence.internal.model.Setup.Part.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Search.Result;
@@ -41,7 +44,14 @@ class ProtocolTest {
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, FAILOVER),
         Setup.of(IDEMPOTENT, 2, 0, FENCE, FAILOVER),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, DISABLING, ROTATION),
-        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, DISABLING, ROTATION));
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, DISABLING, ROTATION),
+        Setup.of(PROVIDER_KEYED, 2, 0, FENCE, FAILOVER, KEY_EXPIRY),
+        Setup.of(MANUAL_RESOLUTION, 1, 0, FENCE, FAILOVER, COMMANDS),
+        Setup.of(RECONCILE_BEFORE_RETRY, 1, 0, FENCE, LOSSLESS_FAILOVER, RESTORE),
+        Setup.of(IDEMPOTENT, 2, 0, FENCE, LOSSLESS_FAILOVER),
+        Setup.of(RECONCILE_BEFORE_RETRY, 1, 0, FENCE, START_TIME, COMMANDS, RESTORE),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, MISTAKES, COMMANDS),
+        Setup.of(RECONCILE_BEFORE_RETRY, 1, 1, FENCE, MISTAKES, FAILOVER));
   }
 
   @ParameterizedTest
@@ -61,8 +71,9 @@ class ProtocolTest {
   /** Returns a counterexample for the protocol without the given rule. */
   static Result without(Rule rule) {
     Set<Rule> others = EnumSet.complementOf(EnumSet.of(rule));
-    for (int limit : new int[] {3_000, 30_000}) {
-      for (Setup setup : small()) {
+    for (int limit : new int[] {3_000, 30_000, 300_000}) {
+      for (Setup setup :
+          small().stream().filter(each -> each.parts().containsAll(rule.needs)).toList()) {
         Result result = new Search(setup, others).run(limit);
         if (result.broken() != null) {
           return result;

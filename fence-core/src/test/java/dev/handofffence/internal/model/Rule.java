@@ -1,5 +1,16 @@
 package dev.handofffence.internal.model;
 
+import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
+import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Part.RESTORE;
+import static dev.handofffence.internal.model.Setup.Part.ROTATION;
+import static dev.handofffence.internal.model.Setup.Part.START_TIME;
+
+import java.util.Set;
+
 /** The rules that the library follows. Disabling one in a search shows why it is needed. */
 enum Rule {
   // Section 3: time, locks and commits
@@ -36,9 +47,28 @@ enum Rule {
   LATE_OUTCOME_KEEPS_AMBIGUITY(
       "A late \"nothing was sent\" settles its own permit; the job stays ambiguous."),
   FAILOVER_MARKS_DUE_JOBS("After a failover, leased and due jobs are ambiguous."),
+  FAILOVER_SKIPS_GENERATIONS("A claim after a failover differs from a lost one.", FAILOVER),
+  FAILOVER_MARKS_RETRIED_JOBS(
+      "A job that finished before a failover is ambiguous if it is retried.", FAILOVER, COMMANDS),
+  REPEATED_ENQUEUE_IS_AMBIGUOUS(
+      "A job that is enqueued in the replay period is ambiguous.", FAILOVER),
+  REPEATED_ENQUEUE_INHERITS_WINDOW(
+      "The idempotency window of a repeated enqueue starts with the loss interval.",
+      FAILOVER,
+      KEY_EXPIRY),
+  NO_LOSS_KEEPS_UNRESOLVED(
+      "A job with an unresolved permit stays ambiguous if no data was lost.", LOSSLESS_FAILOVER),
+  NO_LOSS_KEEPS_RESTORED(
+      "A job of an older epoch stays ambiguous if no data was lost.", LOSSLESS_FAILOVER, RESTORE),
+  NO_LOSS_KEEPS_EVIDENCE(
+      "A job with evidence stays ambiguous if no data was lost.", FAILOVER, MISTAKES),
+  SUSPENSION_KEEPS_START_TIME(
+      "The start time survives suspension, release and resolution.", START_TIME),
+  CANCELLATION_KEEPS_START_TIME("The start time survives cancellation.", START_TIME),
   DISABLING_SUSPENDS("Disabling a scope suspends its jobs in the same commit."),
 
   // Section 5: attempt outcomes
+  EXIT_IS_CHECKED("An exit that contradicts the send is ambiguous."),
   UNKNOWN_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
@@ -52,6 +82,13 @@ enum Rule {
   HANDOFF_CHECKS_TIME("A handoff checks lease and deadline before the callback and after it."),
   COMMIT_IS_PROVEN("A commit counts only if its handoff record is visible."),
   RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
+  MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record needs no operator."),
+  RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
+  RECORD_CAN_BE_LOST(
+      "A missing handoff record proves nothing after a failover or restore.", FAILOVER),
+  SUCCESS_REFUSES_HANDOFF("A late success refuses further handoffs.", MISTAKES),
+  PENDING_REFUSES_HANDOFF(
+      "A late pending outcome refuses a handoff that is unsafe to repeat.", MISTAKES),
   IDEMPOTENT_NEEDS_NO_HANDOFF("A missing handoff record proves nothing for an idempotent job."),
 
   // Section 7: operator commands and reconciliation
@@ -60,13 +97,31 @@ enum Rule {
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
   RESTORED_IS_AMBIGUOUS("Jobs in a restored store are ambiguous."),
+  OLD_EPOCH_REPORTS_EVIDENCE("The success of a claim of an older epoch is evidence.", ROTATION),
+  UNEXPECTED_EFFECT_IS_CONFLICT(
+      "Evidence of an effect that was ruled out is a conflict.", MISTAKES),
+  LATE_DUPLICATE_IS_CONFLICT(
+      "A late success after another success is a conflict.", FAILOVER, MISTAKES),
+  CURRENT_DUPLICATE_IS_CONFLICT(
+      "A success after a late success is a conflict.", FAILOVER, MISTAKES),
+  SUCCESS_REFUSES_RETRY(
+      "A finished job with an applied outcome cannot be retried.", MISTAKES, COMMANDS),
+  RETRY_AFTER_PENDING_IS_AMBIGUOUS(
+      "A finished job with a late pending outcome is ambiguous if it is retried.",
+      MISTAKES,
+      COMMANDS),
 
   // The view work_state
   STATE_IN_ONE_STATEMENT("The state of a job is read by one statement.");
 
   final String text;
 
-  Rule(String text) {
+  /** The features that a counterexample needs. This only shortens the search. */
+  @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
+  final Set<Setup.Part> needs;
+
+  Rule(String text, Setup.Part... needs) {
+    this.needs = Set.of(needs);
     this.text = text;
   }
 }

@@ -27,6 +27,12 @@ record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
     ROTATION,
     /** A failover may lose commits without changing the epoch. */
     FAILOVER,
+    /** A failover may lose nothing, which an operator can confirm. */
+    LOSSLESS_FAILOVER,
+    /** The job is enqueued with a start time in the future. */
+    START_TIME,
+    /** An operator or reconciler may wrongly rule out an effect or a data loss. */
+    MISTAKES,
     /** The store may be restored from a backup. */
     RESTORE
   }

@@ -38,6 +38,19 @@ final class State {
   /** Whether an operator retried the job after it failed or was canceled. */
   boolean wasRunAgain;
 
+  /** Whether an operator retried the job while it was ready, which discards its start time. */
+  boolean wasStartedEarly;
+
+  /** Whether an operator or reconciler has wrongly ruled out an effect or a data loss. */
+  boolean hasMistake;
+
+  /** Whether a success or pending outcome has reached the store since the last data loss. */
+  boolean hasEvidence;
+
+  /** The number of those outcomes that are successes, capped at two. */
+  int reportedSuccesses;
+
+  boolean hadLosslessFailover;
   boolean isRestored;
   int faultsLeft;
 
@@ -49,6 +62,7 @@ final class State {
   State(Setup setup) {
     now = new Tables(setup.claims());
     faultsLeft = setup.faults();
+    now.beforeStartTime = setup.has(Setup.Part.START_TIME);
     flush();
   }
 
@@ -115,6 +129,12 @@ final class State {
     hasBegun = visited.flag(hasBegun);
     wasRunAgain = visited.flag(wasRunAgain);
     isRestored = visited.flag(isRestored);
+    hadLosslessFailover = visited.flag(hadLosslessFailover);
+    now.beforeStartTime = visited.flag(now.beforeStartTime);
+    wasStartedEarly = visited.flag(wasStartedEarly);
+    hasMistake = visited.flag(hasMistake);
+    hasEvidence = visited.flag(hasEvidence);
+    reportedSuccesses = visited.number(reportedSuccesses, 2);
     faultsLeft = visited.number(faultsLeft, 2);
   }
 

@@ -67,14 +67,34 @@ final class Tables {
   boolean cancelRequested;
   boolean ambiguous;
 
-  /** A success arrived during the current lease. */
+  /** A success arrived during the current lease, or after the job failed or was canceled. */
   boolean confirmed;
+
+  /** A stale claim reported a pending operation that has not been ruled out since. */
+  boolean latePending;
+
+  /** An attempt reported a success. Unlike a webhook, a second such report is a second send. */
+  boolean attemptSucceeded;
+
+  boolean conflict;
+
+  /** A failover is the first cause of the job's ambiguity. */
+  boolean markedByFailover;
+
+  /** The idempotency window outlasts the key. Set only if a rule is disabled. */
+  boolean windowIsTooLong;
+
+  boolean hasStartTime;
+
+  /** The last claim that ended without an outcome, or 0. Only {@link Action} uses it. */
+  int unreported;
 
   /** Expiry depends on time, so it is not stored and survives a crash. */
   boolean leaseEnded;
 
   boolean deadlinePassed;
   boolean windowPassed;
+  boolean beforeStartTime;
 
   /** Indexed by lease generation; index 0 is unused. */
   final Permit[] permits;
@@ -114,6 +134,14 @@ final class Tables {
     copy.cancelRequested = cancelRequested;
     copy.ambiguous = ambiguous;
     copy.confirmed = confirmed;
+    copy.latePending = latePending;
+    copy.attemptSucceeded = attemptSucceeded;
+    copy.conflict = conflict;
+    copy.markedByFailover = markedByFailover;
+    copy.windowIsTooLong = windowIsTooLong;
+    copy.hasStartTime = hasStartTime;
+    copy.beforeStartTime = beforeStartTime;
+    copy.unreported = unreported;
     copy.leaseEnded = leaseEnded;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
@@ -142,6 +170,12 @@ final class Tables {
     cancelRequested = bits.flag(cancelRequested);
     ambiguous = bits.flag(ambiguous);
     confirmed = bits.flag(confirmed);
+    latePending = bits.flag(latePending);
+    attemptSucceeded = bits.flag(attemptSucceeded);
+    conflict = bits.flag(conflict);
+    markedByFailover = bits.flag(markedByFailover);
+    windowIsTooLong = bits.flag(windowIsTooLong);
+    hasStartTime = bits.flag(hasStartTime);
     for (int g = 1; g < permits.length; g++) {
       permits[g] = bits.constant(permits[g], PERMITS, 3);
     }
@@ -156,6 +190,14 @@ final class Tables {
     return work != Work.ABSENT && dispatch == Dispatch.ABSENT;
   }
 
+  boolean isFailedOrCanceled() {
+    return work == Work.FAILED || work == Work.CANCELED;
+  }
+
+  boolean isScheduled() {
+    return hasStartTime && beforeStartTime;
+  }
+
   boolean isOfOlderEpoch() {
     return dispatchEpoch != epoch;
   }
@@ -168,7 +210,7 @@ final class Tables {
   /** Whether a handoff of this claim may commit. */
   boolean allowsEffect(Actor worker) {
     return isLeasedTo(worker)
-        && !confirmed
+        && !worker.isLost
         && !cancelRequested
         && !scopeDisabled
         && !leaseEnded
@@ -221,12 +263,21 @@ final class Tables {
         text.add(g + ":" + permits[g]);
       }
     }
+    text.add("scheduled %s conflict %s".formatted(isScheduled() && !hasSucceeded(), conflict));
     return text.toString().toLowerCase(Locale.ROOT);
   }
 
   /** Returns a key that is equal for states with the same future behavior. */
   String situation() {
     String rows = toString().replaceFirst(" revision \\d+", "");
-    return rows + hasHandoff() + confirmed + leaseEnded + deadlinePassed + scopeDisabled;
+    return rows
+        + unreported
+        + latePending
+        + attemptSucceeded
+        + hasHandoff()
+        + confirmed
+        + leaseEnded
+        + deadlinePassed
+        + scopeDisabled;
   }
 }

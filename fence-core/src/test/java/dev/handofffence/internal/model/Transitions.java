@@ -10,6 +10,7 @@ import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Reason;
 import dev.handofffence.internal.model.Tables.Work;
+import java.util.Arrays;
 import java.util.Set;
 
 /**
@@ -37,12 +38,14 @@ final class Transitions {
     t.dispatch = READY;
     t.dispatchEpoch = t.epoch;
     t.revision = 1;
+    t.hasStartTime = t.beforeStartTime;
   }
 
   /** Returns whether a worker that has read the given active epoch can claim the job. */
   boolean mayClaim(Tables t, int epoch) {
     return t.dispatch == READY
         && t.dispatchEpoch == epoch
+        && !t.isScheduled()
         && !missesWindow(t)
         && !(t.deadlinePassed && has(Rule.CLAIM_BEFORE_DEADLINE));
   }
@@ -66,9 +69,11 @@ final class Transitions {
     }
     t.permits[t.generation] = permit;
     if (permit == Permit.APPLIED) {
+      recordSuccess(t, Rule.CURRENT_DUPLICATE_IS_CONFLICT);
       removeDispatch(t);
       return;
     } else if (t.confirmed) {
+      t.conflict |= exit == Exit.REJECTED;
       proveApplied(t);
       return;
     }
@@ -88,14 +93,59 @@ final class Transitions {
     }
   }
 
-  /** Records a success from a webhook or a stale claim. */
-  void confirm(Tables t) {
-    if (t.dispatch == LEASED) {
-      t.confirmed = true;
-      t.ambiguous = true;
-      t.revision++;
-    } else if (t.dispatch != ABSENT) {
+  /** Returns whether stored evidence refuses a handoff (DUR140). */
+  boolean refusesHandoff(Tables t) {
+    return (t.confirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
+        || (t.latePending && !contract.repeats() && has(Rule.PENDING_REFUSES_HANDOFF));
+  }
+
+  /** Records a success from a webhook, which names no claim. */
+  void complete(Tables t) {
+    recordEvidence(t, 0, Exit.SUCCEEDED);
+  }
+
+  /** Records the outcome of a stale claim. Its generation is 0 if its permit was lost. */
+  void reportLate(Tables t, int generation, Exit exit) {
+    if (exit == Exit.SUCCEEDED) {
+      recordSuccess(t, Rule.LATE_DUPLICATE_IS_CONFLICT);
+    }
+    if (exit.isEvidence()) {
+      recordEvidence(t, generation, exit);
+    } else if (exit.permit == Permit.NO_EFFECT) {
+      if (t.permits[generation] == Permit.UNRESOLVED) {
+        t.permits[generation] = Permit.NO_EFFECT;
+      }
+      t.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
+    }
+  }
+
+  private void recordSuccess(Tables t, Rule duplicateIsConflict) {
+    t.conflict |= t.attemptSucceeded && has(duplicateIsConflict);
+    t.attemptSucceeded = !contract.repeats();
+  }
+
+  private void recordEvidence(Tables t, int generation, Exit exit) {
+    boolean wasRuledOut = t.isFailedOrCanceled() || t.permits[generation] == Permit.NO_EFFECT;
+    t.conflict |= wasRuledOut && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
+    if (t.hasSucceeded()) {
+      return;
+    }
+    t.confirmed |= exit == Exit.SUCCEEDED;
+    t.latePending |= exit == Exit.PENDING;
+    if (t.hasEnded()) {
+      return;
+    }
+    t.ambiguous = true;
+    t.revision++;
+    if (t.permits[generation] == Permit.NO_EFFECT) {
+      t.permits[generation] = Permit.UNRESOLVED;
+    }
+    if (t.dispatch != LEASED && t.confirmed) {
       proveApplied(t);
+    } else if (t.dispatch != LEASED) {
+      takeOver(t, true);
+      t.declined = 0;
+      writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
     }
   }
 
@@ -106,6 +156,8 @@ final class Transitions {
       }
     }
     t.ambiguous = false;
+    t.latePending = false;
+    t.markedByFailover = false;
   }
 
   /** Returns the permit state of a claim that ends without an outcome. */
@@ -113,7 +165,10 @@ final class Transitions {
     boolean isRecorded = t.hasHandoff() && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
     boolean needsNoHandoff =
         contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
-    return isRecorded || needsNoHandoff || isAmbiguous(t) ? Permit.UNRESOLVED : Permit.NO_EFFECT;
+    boolean mayBeLost = isAmbiguous(t) && has(Rule.RECORD_CAN_BE_LOST);
+    return isRecorded || needsNoHandoff || mayBeLost || !has(Rule.MISSING_RECORD_IS_NO_EFFECT)
+        ? Permit.UNRESOLVED
+        : Permit.NO_EFFECT;
   }
 
   /** Returns whether the job needs recovery by a worker. */
@@ -132,20 +187,60 @@ final class Transitions {
     }
   }
 
-  /** Records an outcome without effect that arrives after another worker has taken over. */
-  void reportLate(Tables t, int generation) {
-    if (t.permits[generation] == Permit.UNRESOLVED) {
-      t.permits[generation] = Permit.NO_EFFECT;
+  /** Marks a job that could have run. */
+  void recoverFromFailover(Tables t) {
+    if (t.hasEnded()) {
+      t.markedByFailover = true;
+    } else if (!t.isScheduled() && !t.scopeDisabled && has(Rule.FAILOVER_MARKS_DUE_JOBS)) {
+      markAmbiguous(t);
     }
-    t.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
   }
 
-  void recoverFromFailover(Tables t) {
-    t.ambiguous |= has(Rule.FAILOVER_MARKS_DUE_JOBS);
-    if (t.ambiguous && t.dispatch == READY && !contract.repeats()) {
+  /** Marks a job that is enqueued during the replay period. */
+  void markRepeatedEnqueue(Tables t) {
+    t.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
+    if (has(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS)) {
+      markAmbiguous(t);
+    }
+  }
+
+  private void markAmbiguous(Tables t) {
+    t.markedByFailover = !t.ambiguous && !(t.isOfOlderEpoch() && has(Rule.NO_LOSS_KEEPS_RESTORED));
+    t.ambiguous = true;
+    t.revision++;
+    if (t.dispatch == READY && !contract.repeats()) {
       writeDispatch(t, SUSPENDED, contract.safety().suspends);
     }
-    t.revision += 1000;
+  }
+
+  /** Returns whether a failover is the only cause of the job's ambiguity. */
+  boolean isClearedByNoDataLoss(Tables t) {
+    boolean isUnresolved = Arrays.asList(t.permits).contains(Permit.UNRESOLVED);
+    return t.markedByFailover
+        && t.ambiguous
+        && !(isUnresolved && has(Rule.NO_LOSS_KEEPS_UNRESOLVED))
+        && !((t.confirmed || t.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
+  }
+
+  void confirmNoDataLoss(Tables t) {
+    t.ambiguous = false;
+    t.markedByFailover = false;
+    t.windowPassed = false;
+    t.revision++;
+    if (t.dispatch == SUSPENDED && t.reason != Reason.CONTRACT_UNAVAILABLE) {
+      decide(t, true);
+    }
+  }
+
+  boolean mayReschedule(Tables t) {
+    return t.dispatch == READY && !t.isOfOlderEpoch() && !t.deadlinePassed;
+  }
+
+  /** Sets a start time in the future. */
+  void reschedule(Tables t) {
+    t.hasStartTime = true;
+    t.beforeStartTime = true;
+    decide(t, true);
   }
 
   boolean mayCancel(Tables t) {
@@ -232,13 +327,18 @@ final class Transitions {
     return !t.scopeDisabled
         && !t.deadlinePassed
         && !missesWindow(t)
-        && (hasEndedWithoutEffect(t)
+        && !(t.confirmed && has(Rule.SUCCESS_REFUSES_RETRY))
+        && (t.isFailedOrCanceled()
             || (isOpen && !t.cancelRequested && (isRepeatable || !isAmbiguous(t))));
   }
 
-  /** Grants one additional attempt immediately. */
+  /** Grants one additional attempt. */
   void retry(Tables t) {
-    if (hasEndedWithoutEffect(t)) {
+    t.hasStartTime &= t.dispatch != READY || t.isOfOlderEpoch();
+    if (t.isFailedOrCanceled()) {
+      t.ambiguous =
+          (t.markedByFailover && has(Rule.FAILOVER_MARKS_RETRIED_JOBS))
+              || (t.latePending && has(Rule.RETRY_AFTER_PENDING_IS_AMBIGUOUS));
       t.work = Work.ENQUEUED;
       t.attempt = t.lastAttempt;
       t.generation = has(Rule.RETRY_KEEPS_GENERATION) ? t.lastPermit() + 1 : 0;
@@ -250,10 +350,6 @@ final class Transitions {
     } else {
       writeDispatch(t, READY, Reason.NONE);
     }
-  }
-
-  private static boolean hasEndedWithoutEffect(Tables t) {
-    return t.work == Work.FAILED || t.work == Work.CANCELED;
   }
 
   /** Moves the job to the active epoch. */
@@ -292,14 +388,15 @@ final class Transitions {
     }
   }
 
-  private static void writeDispatch(Tables t, Dispatch state, Reason reason) {
+  private void writeDispatch(Tables t, Dispatch state, Reason reason) {
+    t.hasStartTime &= state != SUSPENDED || has(Rule.SUSPENSION_KEEPS_START_TIME);
     t.dispatch = state;
     t.reason = reason;
     t.leaseEnded = false;
     t.revision++;
   }
 
-  private static void removeDispatch(Tables t) {
+  private void removeDispatch(Tables t) {
     writeDispatch(t, ABSENT, Reason.NONE);
     t.generation = 0;
     t.attempt = 0;
@@ -307,11 +404,14 @@ final class Transitions {
     t.declined = 0;
     t.cancelRequested = false;
     t.confirmed = false;
+    t.latePending = false;
+    t.markedByFailover = false;
+    t.hasStartTime &= has(Rule.CANCELLATION_KEEPS_START_TIME);
     t.ambiguous = false;
   }
 
   private boolean missesWindow(Tables t) {
-    return t.ambiguous && t.windowPassed && has(Rule.REPEAT_WITHIN_WINDOW);
+    return t.ambiguous && t.windowPassed && !t.windowIsTooLong && has(Rule.REPEAT_WITHIN_WINDOW);
   }
 
   private boolean has(Rule rule) {

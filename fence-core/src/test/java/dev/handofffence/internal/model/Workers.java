@@ -45,6 +45,7 @@ final class Workers extends Steps {
           n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           n.expect(!n.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
           n.expect(!n.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
+          n.expect(!n.now.beforeStartTime || n.wasStartedEarly, Invariant.CLAIMED_ONLY_WHEN_DUE);
           transitions.claim(n.now);
           if (!setup.has(Part.FENCE) && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
             n.now.ledger |= 1 << n.now.generation; // the handoff is not a separate step
@@ -69,6 +70,11 @@ final class Workers extends Steps {
   }
 
   private void settleOverdue(int i) {
+    if (!has(Rule.RECORD_IS_READ_AFTER_LOCK)
+        && s.now.dispatch == Dispatch.LEASED
+        && !s.now.hasHandoff()) {
+      move(i, "finds no handoff record", (n, self) -> self.sawNoRecord = true);
+    }
     transact(
         i,
         Transaction.SETTLE_OVERDUE,
@@ -76,7 +82,15 @@ final class Workers extends Steps {
         isOurs(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
         (n, self) -> {
           n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          boolean mayHaveSent =
+              n.now.ambiguous
+                  || n.now.hasHandoff()
+                  || setup.contract().safety() == Contract.Safety.IDEMPOTENT;
+          int records = n.now.ledger;
+          n.now.ledger = self.sawNoRecord ? 0 : records;
           transitions.settleOverdue(n.now);
+          n.now.ledger = records;
+          n.expect(mayHaveSent || !n.now.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
         });
   }
 
@@ -94,7 +108,7 @@ final class Workers extends Steps {
 
   private boolean mayHandOff(Actor worker) {
     return (s.now.isLeasedTo(worker) || !has(Rule.HANDOFF_CHECKS_CLAIM))
-        && !s.now.confirmed
+        && !transitions.refusesHandoff(s.now)
         && (!s.now.cancelRequested || !has(Rule.HANDOFF_CHECKS_CANCELLATION));
   }
 
@@ -113,6 +127,9 @@ final class Workers extends Steps {
         "commits its handoff",
         (n, self) -> {
           n.expect(n.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
+          n.expect(
+              setup.contract().repeats() ? n.reportedSuccesses == 0 : !n.hasEvidence,
+              Invariant.NO_HANDOFF_AFTER_EVIDENCE);
           n.now.ledger |= 1 << self.generation;
         },
         runs(Step.PREPARED),
@@ -135,6 +152,9 @@ final class Workers extends Steps {
         "sends, and the effect happens",
         ", but the response is pending",
         (n, self) -> effect(n, self, Exit.PENDING));
+    if (!has(Rule.EXIT_IS_CHECKED)) {
+      move(i, "sends, and returns that nothing was sent", (n, self) -> effect(n, self, Exit.RETRY));
+    }
     move(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
     fault(
         i,
@@ -145,15 +165,16 @@ final class Workers extends Steps {
   }
 
   private void effect(State n, Actor self, Exit exit) {
-    // A restore loses writes of the older epoch.
-    if (self.epoch == n.now.epoch || !n.isRestored) {
+    if (!self.isLost) {
       Permit permit = n.now.permits[self.generation];
       n.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
-      n.expect(permit != Permit.NO_EFFECT, Invariant.NO_EFFECT_IS_TRUE);
-      n.expect(n.now.isInLedger(self) || !setup.has(Part.FENCE), Invariant.COMMITTED_IS_TRUE);
+      n.expect(permit != Permit.NO_EFFECT || n.hasMistake, Invariant.NO_EFFECT_IS_TRUE);
+      n.expect(
+          n.now.isInLedger(self) || self.lostRecord || !setup.has(Part.FENCE),
+          Invariant.COMMITTED_IS_TRUE);
     }
-    n.expect(n.effects == 0 || setup.contract().repeats(), Invariant.NO_SECOND_EFFECT);
-    n.expect(n.effects == 0 || !n.now.windowPassed, Invariant.NO_SECOND_EFFECT);
+    boolean isDeduplicated = setup.contract().repeats() && !n.now.windowPassed;
+    n.expect(n.effects == 0 || isDeduplicated || n.hasMistake, Invariant.NO_SECOND_EFFECT);
     n.effects = Math.min(2, n.effects + 1);
     ends(exit).on(n, self);
   }
@@ -176,9 +197,11 @@ final class Workers extends Steps {
   private void report(int i) {
     Actor a = s.actors[i];
     Exit exit = a.exit;
-    if (!isOurs(i)) {
+    if (a.hasReported && !isNamed(a)) {
+      move(i, "repeats its outcome, which changes nothing", (n, self) -> self.becomesIdle());
+    } else if (!isOurs(i) && !exit.isEvidence()) {
       move(i, "may report nothing to another epoch", (n, self) -> self.becomesIdle());
-    } else if (isNamed(a) || a.trusts != null) {
+    } else if ((isOurs(i) && isNamed(a)) || a.trusts != null) {
       transact(
           i,
           Transaction.END,
@@ -190,31 +213,32 @@ final class Workers extends Steps {
             self.becomesIdle();
           },
           (n, self) -> self.trusts = null);
-    } else if (exit == Exit.SUCCEEDED) {
-      if (locks(i, Transaction.END)) {
-        move(i, "reports a late success", this::confirm);
-      }
-    } else {
-      move(
-          i,
-          exit.text,
-          (n, self) -> {
-            if (exit.permit == Permit.NO_EFFECT) {
-              transitions.reportLate(n.now, self.generation);
-              n.flush();
-            }
-            self.becomesIdle();
-          });
+    } else if (!exit.isEvidence() || locks(i, Transaction.END)) {
+      move(i, exit.text + " after its claim has ended", this::reportLate);
     }
   }
 
-  private void confirm(State n, Actor self) {
-    if (has(Rule.LATE_SUCCESS_COUNTS)) {
-      transitions.confirm(n.now);
+  private void reportLate(State n, Actor self) {
+    boolean isDiscarded =
+        (self.exit == Exit.SUCCEEDED && !has(Rule.LATE_SUCCESS_COUNTS))
+            || (self.epoch != n.now.epoch && !has(Rule.OLD_EPOCH_REPORTS_EVIDENCE));
+    if (!isDiscarded) {
+      transitions.reportLate(n.now, self.generation, self.exit);
       n.flush();
     }
-    n.expect(n.now.dispatch == Dispatch.ABSENT || n.now.confirmed, Invariant.SUCCESS_IS_KEPT);
+    countEvidence(n, self, self.exit);
     self.becomesIdle();
+  }
+
+  private void countEvidence(State n, Actor self, Exit exit) {
+    if (exit.isEvidence()) {
+      self.hasReported = true;
+      n.hasEvidence = true;
+      n.reportedSuccesses = Math.min(2, n.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));
+      n.expect(
+          n.reportedSuccesses < 2 || setup.contract().repeats() || n.now.conflict,
+          Invariant.CONTRADICTION_IS_REPORTED);
+    }
   }
 
   private void releaseClaim(int i) {
@@ -247,8 +271,9 @@ final class Workers extends Steps {
   }
 
   private void end(State n, Actor self, Exit exit) {
-    n.expect(n.now.isLeasedTo(self), Invariant.LATE_CHANGES_NOTHING);
+    n.expect(n.now.isLeasedTo(self) && !self.isLost, Invariant.LATE_CHANGES_NOTHING);
     transitions.end(n.now, exit);
+    countEvidence(n, self, exit);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */

@@ -27,6 +27,15 @@ final class World extends Steps {
     if (setup.has(Part.KEY_EXPIRY) && s.now.ambiguous && !s.now.windowPassed && !canSend()) {
       move(WORLD, "the provider forgets the key", (n, self) -> n.now.windowPassed = true);
     }
+    if (s.now.beforeStartTime) {
+      move(
+          WORLD,
+          "the start time arrives",
+          (n, self) -> {
+            n.now.beforeStartTime = false;
+            n.wasStartedEarly = false;
+          });
+    }
     boolean canLoseSomething = s.packTables() != s.flushed;
     for (int i = 0; i < State.WORKERS; i++) {
       Actor a = s.actors[i];
@@ -40,9 +49,8 @@ final class World extends Steps {
     if (canLoseSomething) {
       fault(WORLD, "the server crashes and comes back", "", (n, self) -> crash(n));
     }
-    if (setup.has(Part.FAILOVER) && !s.isRestored && s.now.permits[1] != Permit.ABSENT) {
-      failOver("a failover loses every claim", t -> {});
-      failOver("a failover loses everything after the first claim", transitions::claim);
+    if (!s.hadLosslessFailover) {
+      failOver();
     }
     if (setup.has(Part.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
       restore();
@@ -80,7 +88,7 @@ final class World extends Steps {
           "the store is restored to when the first claim was lost",
           t -> {
             transitions.claim(t);
-            t.ledger |= 1 << t.generation;
+            t.ledger = s.now.ledger & (1 << t.generation);
             transitions.end(t, Exit.LOST);
           });
     }
@@ -93,18 +101,50 @@ final class World extends Steps {
     void on(Tables tables);
   }
 
-  /**
-   * Recovery precedes every later transaction. Attempts that outlive the failover are not modeled.
-   */
+  /** A history has at most one failover. Recovery precedes every later transaction. */
+  private void failOver() {
+    if (setup.has(Part.LOSSLESS_FAILOVER)
+        && s.now.dispatch != Dispatch.ABSENT
+        && (!s.isRestored || s.now.epoch > 0)) {
+      move(
+          WORLD,
+          "a failover loses nothing",
+          (n, self) -> {
+            crash(n);
+            n.hadLosslessFailover = true;
+            transitions.recoverFromFailover(n.now);
+            n.flush();
+          });
+    }
+    // Losing the early start of a scheduled job is a documented limit.
+    if (!setup.has(Part.FAILOVER)
+        || s.isRestored
+        || s.now.epoch > 0
+        || s.now.lastPermit() == 0
+        || s.wasStartedEarly) {
+      return;
+    }
+    failOver("a failover loses every claim", t -> {});
+    if (s.now.permits[1] != Permit.ABSENT) {
+      failOver("a failover loses everything after the first claim", transitions::claim);
+    }
+    if (s.wasRunAgain) {
+      failOver("a failover loses the retry of the canceled job", transitions::cancel);
+    }
+    // So is the repeated enqueue of a job that needs manual resolution.
+    if (setup.contract().safety() != Contract.Safety.MANUAL_RESOLUTION) {
+      rewind(
+          "a failover loses the job, and the client enqueues it again",
+          n -> transitions.markRepeatedEnqueue(n.now));
+    }
+  }
+
   private void failOver(String what, Past past) {
     rewind(
         what,
         n -> {
           past.on(n.now);
           transitions.recoverFromFailover(n.now);
-          for (int i = 0; i < State.WORKERS; i++) {
-            n.actors[i].becomesIdle();
-          }
         });
   }
 
@@ -126,6 +166,13 @@ final class World extends Steps {
           n.unpackTables(new State(setup).flushed);
           transitions.accept(n.now);
           past.accept(n);
+          n.now.revision += 1000; // no actor has observed this state
+          n.now.leaseEnded =
+              n.now.dispatch == Dispatch.LEASED
+                  && (s.now.leaseEnded || s.now.permits[1] != Permit.ADMITTED);
+          loseClaims(n);
+          n.hasEvidence = false;
+          n.reportedSuccesses = 0;
           n.flush();
           forgetTransactions(n);
           n.isRestored = true;
@@ -134,5 +181,18 @@ final class World extends Steps {
           n.ackedCancel = false;
           n.ackedDisable = false;
         });
+  }
+
+  /** Attempts outlive a data loss. Generation 0 stands for a claim that matches no row. */
+  private void loseClaims(State n) {
+    for (int i = 0; i < State.WORKERS; i++) {
+      Actor a = n.actors[i];
+      a.hasReported = false;
+      a.lostRecord = a.step == Step.PREPARED;
+      a.isLost |= a.generation > n.now.generation;
+      if (a.isLost && (n.now.epoch > 0 || has(Rule.FAILOVER_SKIPS_GENERATIONS))) {
+        a.generation = 0;
+      }
+    }
   }
 }

@@ -1,6 +1,8 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.Limit;
 import dev.handofffence.PayloadCodec;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
@@ -15,21 +17,28 @@ import java.util.Locale;
  */
 final class SoakContracts {
 
+  private static final Provider LIMITED =
+      Provider.named("bank")
+          .limit(Limit.concurrency(6).andRate(20, Duration.ofSeconds(1)))
+          .limitPerScope(Limit.concurrency(3));
+
   private SoakContracts() {}
 
   static WorkContract<String, String> definition(ProviderSafety safety, int deployment) {
-    return WorkContract.of(
-            "soak." + safety.name().toLowerCase(Locale.ROOT),
-            new Payload(deployment),
-            PayloadCodecs.text(),
-            safety)
-        .retryPolicy(
-            RetryPolicy.maxAttempts(5 + deployment % 3)
-                .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
-                .maxAge(Duration.ofSeconds(90)))
-        .timeout(Duration.ofSeconds(10))
-        .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
-        .notifyOnCompletion();
+    WorkContract<String, String> contract =
+        WorkContract.of(
+                "soak." + safety.name().toLowerCase(Locale.ROOT),
+                new Payload(deployment),
+                PayloadCodecs.text(),
+                safety)
+            .retryPolicy(
+                RetryPolicy.maxAttempts(5 + deployment % 3)
+                    .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
+                    .maxAge(Duration.ofSeconds(90)))
+            .timeout(Duration.ofSeconds(10))
+            .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)))
+            .notifyOnCompletion();
+    return safety == ProviderSafety.PROVIDER_KEYED ? contract.provider(LIMITED) : contract;
   }
 
   /** Encodes text with the deployment number as a prefix. */

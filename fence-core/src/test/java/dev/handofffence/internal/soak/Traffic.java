@@ -73,7 +73,7 @@ final class Traffic {
             .request(name, name)
             .priority(random.nextInt(10));
     return switch (random.nextInt(10)) {
-      case 0 -> request.delay(Duration.ofMillis(random.nextInt(2_000)));
+      case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
       case 2 -> request.retryPolicy(PLAN);
       default -> request;

@@ -56,6 +56,7 @@ class WorkSoak {
         report("History: " + events(database));
         List<Violation> violations =
             HistoryChecker.check(database.superuser(), context.observations);
+        violations.stream().limit(20).forEach(violation -> report(violation.toString()));
         assertThat(violations.stream().collect(groupingBy(Violation::rule, counting())))
             .as("seed %d, such as %s", seed, violations.stream().findFirst().orElse(null))
             .isEmpty();

@@ -51,6 +51,12 @@ sealed interface Fact {
     }
   }
 
+  /** An operator wrongly resolved the job as not applied. */
+  record Mistake(Instant at) implements Fact {}
+
+  /** The application keeps no ledger, so its handoffs, effects and callbacks are unknown. */
+  record NoLedger(Instant at) implements Fact {}
+
   /** A reconciler was called. */
   record Reconciliation(Instant at) implements Fact {}
 
@@ -148,12 +154,60 @@ sealed interface Fact {
   /**
    * A {@code work_event} row.
    *
+   * @param code for a command, the resulting state or suspension reason
    * @param actor the operator or reconciler; null for a worker's event
    */
-  record Event(Instant at, String event, int generation, @Nullable String actor) implements Fact {}
+  record Event(
+      Instant at, String event, int generation, @Nullable String actor, @Nullable String code)
+      implements Fact {}
 
-  /** An {@code outcome} row that reports a success. */
-  record Confirmed(Instant at) implements Fact {}
+  /**
+   * An {@code outcome} row.
+   *
+   * @param generation the claim that it concerns, or 0 if that is unknown
+   */
+  record Evidence(Instant at, String kind, int generation) implements Fact {
+    boolean is(String wanted) {
+      return kind.equals(wanted);
+    }
+  }
+
+  /** A {@code handoff} row. */
+  record HandoffRecord(Instant at, int generation) implements Fact {}
+
+  /** An expired lease was recovered, and its permit was settled with the given state. */
+  record Recovered(Instant at, int generation, Instant claimedAt, String state) implements Fact {}
+
+  /** The provider's final rejection finished the job. */
+  record Rejected(Instant at) implements Fact {}
+
+  /** A failover that may have lost commits was detected. */
+  record Failover(Instant at) implements Fact {}
+
+  /** A pause that matches the job began, and has not ended. */
+  record Paused(Instant at) implements Fact {}
+
+  /**
+   * The use of a provider's limit when one of the job's permits was granted.
+   *
+   * @param limit {@code concurrency} or {@code rate}
+   */
+  record Usage(Instant at, String limit, boolean isPerScope, int used, int allowed)
+      implements Fact {
+    boolean exceeds(String wanted) {
+      return limit.equals(wanted) && used > allowed;
+    }
+  }
+
+  /**
+   * A schedule enqueued the job.
+   *
+   * @param copies the number of jobs for this planned time
+   * @param next the schedule's next planned time
+   * @param accountedUntil the next time that follows from the number of enqueued and skipped runs
+   */
+  record Run(Instant at, Instant planned, int copies, Instant next, Instant accountedUntil)
+      implements Fact {}
 
   /** An attempt reported a pending outcome. */
   record Pending(Instant at) implements Fact {}

@@ -3,6 +3,7 @@ package dev.handofffence.testing.history;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Finds forbidden effects and jobs that can no longer finish.
  *
  * <p>Each {@link Rule} compares the provider's records, the application's ledger and the store for
- * one job at a time.
+ * one job at a time. Provider limits and the timing of schedules must not have changed or been
+ * overridden.
  */
 public final class HistoryChecker {
 
@@ -37,15 +39,37 @@ public final class HistoryChecker {
    */
   public static List<Violation> check(DataSource superuser, Observations observations)
       throws SQLException {
+    HistoryChecker checker = read(superuser, true);
+    observations.entries().forEach(entry -> checker.add(entry.work(), entry.fact()));
+    return checker.violations();
+  }
+
+  /**
+   * Checks the rules that need neither a provider nor an application's ledger.
+   *
+   * @param superuser a data source that bypasses row-level security
+   * @return the violations, grouped by job
+   * @throws SQLException if the store cannot be read
+   */
+  public static List<Violation> check(DataSource superuser) throws SQLException {
+    return read(superuser, false).violations();
+  }
+
+  private static HistoryChecker read(DataSource superuser, boolean hasLedger) throws SQLException {
     HistoryChecker checker = new HistoryChecker();
     try (Connection connection = superuser.getConnection()) {
       connection.setAutoCommit(false);
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-      new StoreReader(connection, checker::add).read();
+      StoreReader reader = new StoreReader(connection, checker::add);
+      reader.read();
+      if (hasLedger) {
+        reader.readLedger();
+      } else {
+        checker.add(null, new Fact.NoLedger(Instant.EPOCH));
+      }
       connection.rollback();
     }
-    observations.entries().forEach(entry -> checker.add(entry.work(), entry.fact()));
-    return checker.violations();
+    return checker;
   }
 
   private void add(@Nullable UUID work, Fact fact) {

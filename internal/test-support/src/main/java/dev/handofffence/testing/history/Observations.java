@@ -88,6 +88,15 @@ public final class Observations {
   }
 
   /**
+   * Records that the test wrongly resolved a job as not applied.
+   *
+   * @param work the job ID
+   */
+  public void wronglyResolved(UUID work) {
+    write(work, Fact.Mistake::new);
+  }
+
+  /**
    * Records a restore.
    *
    * @param stateOf the time of the backup

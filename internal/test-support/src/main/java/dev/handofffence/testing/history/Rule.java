@@ -7,11 +7,19 @@ import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.Evidence;
 import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
+import dev.handofffence.testing.history.Fact.HandoffRecord;
 import dev.handofffence.testing.history.Fact.Invocation;
+import dev.handofffence.testing.history.Fact.Mistake;
+import dev.handofffence.testing.history.Fact.NoLedger;
+import dev.handofffence.testing.history.Fact.Paused;
 import dev.handofffence.testing.history.Fact.Permit;
 import dev.handofffence.testing.history.Fact.Reconciliation;
+import dev.handofffence.testing.history.Fact.Recovered;
+import dev.handofffence.testing.history.Fact.Run;
+import dev.handofffence.testing.history.Fact.Usage;
 import dev.handofffence.testing.history.Fact.Work;
 import dev.handofffence.testing.history.WorkHistory.Succession;
 import java.time.Instant;
@@ -98,7 +106,7 @@ public enum Rule {
   // Section 3: time, locks and commits
 
   /** Runtimes hold the epoch's lock until they commit, so a rotation waits for them. */
-  OLD_EPOCH_NEVER_COMMITS("No transaction of the old epoch commits after the rotation.") {
+  OLD_EPOCH_NEVER_COMMITS("No transaction of the old epoch commits after the rotation") {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return Stream.concat(
@@ -265,6 +273,7 @@ public enum Rule {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.permits("applied")
+          .filter(permit -> !work.has(NoLedger.class))
           .filter(
               permit ->
                   work.all(Effect.class)
@@ -281,9 +290,8 @@ public enum Rule {
     @Override
     Stream<? extends Fact> breaking(WorkHistory work) {
       boolean isHandled =
-          List.of("succeeded", "leased").contains(work.state())
-              || work.all(Fact.Event.class).anyMatch(event -> event.event().equals("conflict"));
-      return work.all(Fact.Confirmed.class).filter(success -> !isHandled);
+          List.of("succeeded", "leased").contains(work.state()) || work.hasEvent("conflict");
+      return work.evidence("applied").filter(success -> !isHandled);
     }
   },
 
@@ -315,6 +323,78 @@ public enum Rule {
     }
   },
 
+  START_TIME_IS_KEPT("No attempt starts before the start time.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Permit.class)
+          .filter(permit -> permit.worker() != null && permit.at().isBefore(work.firstDue(1)))
+          .filter(permit -> !work.isStartMovedBefore(permit.at()));
+    }
+  },
+
+  /** Detects both an overlooked handoff and needless ambiguity. */
+  RECOVERY_FOLLOWS_THE_HANDOFF_RECORD("A lost claim without a handoff record had no effect.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Recovered.class)
+          .filter(
+              lost ->
+                  work.mayHaveSent(lost)
+                      ? lost.state().equals("no_effect")
+                      : lost.state().equals("unresolved") && !work.mayHaveBeenAmbiguous(lost));
+    }
+  },
+
+  REPEATED_ENQUEUE_IS_AMBIGUOUS(
+      "a job that is enqueued during the following replay period starts as ambiguous") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Work.class)
+          .filter(row -> !row.isPurged() && !row.contract().safety().equals("manual_resolution"))
+          .filter(row -> work.enqueueResults().anyMatch(request -> request.delay().isZero()))
+          .filter(row -> work.isInReplayPeriod(row.at()) && !work.hasEvent("failover"));
+    }
+  },
+
+  PAUSED_JOB_IS_NOT_CLAIMED(
+      "No permit is therefore granted for a paused provider, contract or scope") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Permit.class)
+          .filter(permit -> permit.worker() != null)
+          .filter(
+              permit -> work.all(Paused.class).anyMatch(pause -> pause.at().isBefore(permit.at())));
+    }
+  },
+
+  CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are then `leased`") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Usage.class).filter(usage -> usage.exceeds("concurrency"));
+    }
+  },
+
+  RATE_IS_LIMITED("No interval of that length then contains more than N permits.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Usage.class).filter(usage -> usage.exceeds("rate"));
+    }
+  },
+
+  /** Detects a run that was early, repeated, or neither enqueued nor counted as skipped. */
+  SCHEDULE_FIRES_EACH_RUN_ONCE("It enqueues or skips the due runs and advances the schedule.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Run.class)
+          .filter(
+              run ->
+                  run.at().isBefore(run.planned())
+                      || run.copies() > 1
+                      || !run.planned().isBefore(run.next())
+                      || run.accountedUntil().isBefore(run.next()));
+    }
+  },
+
   // Section 5: attempt outcomes
 
   AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
@@ -323,6 +403,7 @@ public enum Rule {
     Stream<? extends Fact> breaking(WorkHistory work) {
       return work.successions()
           .filter(pair -> !work.isRepeatable() && !pair.first().is("no_effect"))
+          .filter(pair -> !work.has(Mistake.class))
           .map(Succession::next);
     }
   },
@@ -381,7 +462,60 @@ public enum Rule {
     }
   },
 
+  HANDOFF_IS_RECORDED("It commits or rolls back with the callback's writes.") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      boolean isComplete =
+          work.has(NoLedger.class)
+              || work.all(Work.class).anyMatch(Work::isPurged)
+              || work.all(Handoff.class).count() == work.all(HandoffRecord.class).count();
+      return isComplete
+          ? Stream.empty()
+          : Stream.concat(work.all(Handoff.class), work.all(HandoffRecord.class));
+    }
+  },
+
   // Section 7: operator commands and reconciliation
+
+  EVIDENCE_REFUSES_HANDOFFS("If the job is leased, further handoffs are refused (DUR140)") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(HandoffRecord.class)
+          .filter(
+              handoff ->
+                  work.validEvidence(handoff.at())
+                      .anyMatch(evidence -> evidence.is("applied") || !work.isRepeatable()));
+    }
+  },
+
+  EVIDENCE_KEEPS_AMBIGUITY("Jobs with evidence of an accepted request") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.validEvidence(Instant.MAX)
+          .filter(evidence -> work.all(Dispatch.class).anyMatch(row -> !row.isAmbiguous()));
+    }
+  },
+
+  CONTRADICTION_IS_A_CONFLICT("An outcome is a conflict if it reports") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      return work.all(Evidence.class)
+          .filter(evidence -> work.isContradicted(evidence) && !work.hasEvent("conflict"));
+    }
+  },
+
+  /** A false alarm. Assumes that the provider honors the contract's safety. */
+  CONFLICT_HAS_A_CAUSE("an applied or pending operation for a failed or canceled job") {
+    @Override
+    Stream<? extends Fact> breaking(WorkHistory work) {
+      boolean hasCause =
+          work.has(NoLedger.class)
+              || work.has(Mistake.class)
+              || work.all(Evidence.class)
+                  .anyMatch(evidence -> evidence.is("rejected") || work.isContradicted(evidence));
+      return work.events("conflict").filter(conflict -> !hasCause);
+    }
+  },
 
   RECONCILER_WAITS(
       "only after the retry delay plus one lease duration, and never for `MANUAL_RESOLUTION`") {

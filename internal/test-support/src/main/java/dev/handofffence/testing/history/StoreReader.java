@@ -53,6 +53,51 @@ final class StoreReader {
   private static final String HANDOFFS =
       "SELECT work_id, worker_id, attempt, committed_at FROM app.handoff";
 
+  private static final String RECOVERIES =
+      """
+      SELECT *, coalesce(reported_state, state) AS recovered_as FROM durable.permit
+      WHERE code IN ('lease_expired', 'lease_expired_before_handoff')
+      """;
+
+  private static final String PAUSES =
+      """
+      SELECT w.work_id, p.paused_at
+      FROM durable.work w
+      LEFT JOIN durable.provider_contract c USING (contract_name)
+      JOIN durable.pause p ON p.scope_key IN (0, w.scope_key) AND p.provider IN ('', c.provider) AND p.contract_name IN ('', w.contract_name)
+      """;
+
+  /** Counts permits, and uses none of the limiter's state. */
+  private static final String USAGE =
+      """
+      SELECT * FROM (
+          SELECT p.work_id, l.kind, l.per_scope, l.allowed, e.*,
+                 sum(e.step) OVER (PARTITION BY d.provider, p.epoch_no, l.kind, CASE WHEN l.per_scope THEN p.scope_key END ORDER BY e.at) AS used
+          FROM durable.permit p
+          JOIN durable.work USING (scope_key, work_id)
+          JOIN durable.provider_contract USING (contract_name)
+          JOIN durable.provider d USING (provider),
+          LATERAL (VALUES ('concurrency', false, d.concurrency, p.settled_at), ('concurrency', true, d.scope_concurrency, p.settled_at),
+                          ('rate', false, d.rate, p.granted_at + d.period), ('rate', true, d.scope_rate, p.granted_at + d.scope_period))
+              l (kind, per_scope, allowed, until),
+          LATERAL (VALUES (p.granted_at, 1), (l.until, -1)) e (at, step)
+          WHERE l.allowed > 0 AND p.lease_owner IS NOT NULL) usage
+      WHERE step = 1
+      """;
+
+  /** Missing runs can be counted only for interval schedules, which have no time zone. */
+  private static final String RUNS =
+      """
+      SELECT w.work_id, w.enqueued_at + s.clock_offset AS at, planned, s.next_at,
+             count(*) OVER (PARTITION BY s.scope_key, s.name, planned) AS copies,
+             CASE WHEN s.zone = '' THEN min(planned) OVER runs + (count(*) OVER runs + s.skipped_runs) * s.expression::interval
+                  ELSE s.next_at END AS accounted_until
+      FROM durable.schedule s
+      JOIN durable.work w ON w.scope_key = s.scope_key AND starts_with(w.idempotency_key, s.name || '@'),
+      CAST(w.headers[array_position(w.headers, 'fence.planned-time') + 1] AS timestamptz) planned
+      WINDOW runs AS (PARTITION BY s.scope_key, s.name)
+      """;
+
   private final Connection superuser;
   private final BiConsumer<@Nullable UUID, Fact> facts;
   private final Map<Long, Contract> contracts = new HashMap<>();
@@ -76,11 +121,33 @@ final class StoreReader {
     each(PERMITS, row -> add(row, permit(row)));
     each("SELECT * FROM durable.work_event", row -> add(row, event(row)));
     each(
-        "SELECT * FROM durable.outcome WHERE kind = 'applied'",
-        row -> add(row, new Fact.Confirmed(time(row, "recorded_at"))));
+        "SELECT * FROM durable.outcome",
+        row ->
+            add(
+                row,
+                new Fact.Evidence(
+                    time(row, "recorded_at"),
+                    row.getString("kind"),
+                    row.getInt("lease_generation"))));
     each(
         "SELECT * FROM durable.permit WHERE code = 'pending' AND reference IS NOT NULL",
         row -> add(row, new Fact.Pending(time(row, "settled_at"))));
+    each(
+        "SELECT * FROM durable.handoff",
+        row ->
+            add(
+                row,
+                new Fact.HandoffRecord(time(row, "recorded_at"), row.getInt("lease_generation"))));
+    each(RECOVERIES, row -> add(row, recovered(row)));
+    each(
+        "SELECT * FROM durable.failover WHERE NOT lossless",
+        row -> facts.accept(null, new Fact.Failover(time(row, "detected_at"))));
+    each(PAUSES, row -> add(row, new Fact.Paused(time(row, "paused_at"))));
+    each(USAGE, row -> add(row, usage(row)));
+    each(RUNS, row -> add(row, run(row)));
+  }
+
+  void readLedger() throws SQLException {
     each(HANDOFFS, row -> add(row, handoff(row)));
     each("SELECT * FROM app.completion", row -> add(row, completion(row)));
   }
@@ -132,6 +199,9 @@ final class StoreReader {
     if (row.getString("final_state") != null) {
       add(row, new Finished(time(row, "finished_at"), row.getString("final_state")));
     }
+    if (row.getBoolean("rejected")) {
+      add(row, new Fact.Rejected(time(row, "finished_at")));
+    }
     Instant disabledAt = timeOrNull(row, "disabled_at");
     if (disabledAt != null) {
       add(row, new Disabled(disabledAt));
@@ -176,7 +246,34 @@ final class StoreReader {
         time(row, "recorded_at"),
         row.getString("event"),
         row.getInt("lease_generation"),
-        row.getString("actor"));
+        row.getString("actor"),
+        row.getString("code"));
+  }
+
+  private static Fact recovered(ResultSet row) throws SQLException {
+    return new Fact.Recovered(
+        time(row, "settled_at"),
+        row.getInt("lease_generation"),
+        time(row, "granted_at"),
+        row.getString("recovered_as"));
+  }
+
+  private static Fact usage(ResultSet row) throws SQLException {
+    return new Fact.Usage(
+        time(row, "at"),
+        row.getString("kind"),
+        row.getBoolean("per_scope"),
+        row.getInt("used"),
+        row.getInt("allowed"));
+  }
+
+  private static Fact run(ResultSet row) throws SQLException {
+    return new Fact.Run(
+        time(row, "at"),
+        time(row, "planned"),
+        row.getInt("copies"),
+        time(row, "next_at"),
+        time(row, "accounted_until"));
   }
 
   private static Handoff handoff(ResultSet row) throws SQLException {

@@ -6,9 +6,11 @@ import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.Event;
+import dev.handofffence.testing.history.Fact.Evidence;
 import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Permit;
 import dev.handofffence.testing.history.Fact.Reconciliation;
+import dev.handofffence.testing.history.Fact.Recovered;
 import dev.handofffence.testing.history.Fact.Restored;
 import dev.handofffence.testing.history.Fact.Work;
 import java.time.Duration;
@@ -77,6 +79,89 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Fact.Completion.class)
         .filter(observed -> !isDecided(observed.at(), Instant.MAX))
         .toList();
+  }
+
+  Stream<Event> events(String... names) {
+    return all(Event.class).filter(event -> List.of(names).contains(event.event()));
+  }
+
+  boolean hasEvent(String name) {
+    return events(name).findAny().isPresent();
+  }
+
+  Stream<Evidence> evidence(String kind) {
+    return all(Evidence.class).filter(evidence -> evidence.is(kind));
+  }
+
+  /** Returns the earlier successes, and the pending operations that nothing has ruled out. */
+  Stream<Evidence> validEvidence(Instant moment) {
+    return Stream.concat(
+            evidence("applied"),
+            evidence("pending")
+                .filter(pending -> evidence("rejected").findAny().isEmpty())
+                .filter(
+                    pending ->
+                        events("resolve", "reconcile", "failed")
+                            .map(Event::at)
+                            .noneMatch(at -> at.isAfter(pending.at()) && at.isBefore(moment))))
+        .filter(evidence -> evidence.at().isBefore(moment));
+  }
+
+  /** Returns whether the evidence reports a second effect or one that had been ruled out. */
+  boolean isContradicted(Evidence evidence) {
+    if (evidence.is("rejected") || (evidence.is("pending") && has(Fact.Rejected.class))) {
+      return false;
+    }
+    boolean wasClaimedAgain =
+        evidence.generation() > 0
+            && all(Permit.class)
+                .anyMatch(
+                    next ->
+                        next.generation() > evidence.generation()
+                            && next.at().isBefore(evidence.at()));
+    return all(Finished.class).anyMatch(end -> end.at().isBefore(evidence.at()))
+        || (!isRepeatable()
+            && (wasClaimedAgain || all(Effect.class).filter(Effect::isAnswered).count() > 1));
+  }
+
+  boolean mayHaveSent(Recovered lost) {
+    return contract().anyMatch(contract -> contract.safety().equals("idempotent"))
+        || all(Fact.HandoffRecord.class)
+            .anyMatch(handoff -> handoff.generation() == lost.generation());
+  }
+
+  /** A job that is unsafe to repeat is never ambiguous when it is claimed. */
+  boolean mayHaveBeenAmbiguous(Recovered lost) {
+    Instant from = isRepeatable() ? Instant.MIN : lost.claimedAt();
+    return Stream.of(
+            all(Activated.class).filter(activated -> activated.epoch() > 1),
+            all(Fact.Failover.class),
+            events("failover"),
+            all(Evidence.class),
+            all(Permit.class).filter(permit -> permit.generation() < lost.generation()))
+        .flatMap(causes -> causes)
+        .anyMatch(cause -> cause.at().isAfter(from) && cause.at().isBefore(lost.at()));
+  }
+
+  /** Considers only the first hour, which is the minimum for every contract. */
+  boolean isInReplayPeriod(Instant moment) {
+    return all(Fact.Failover.class)
+        .anyMatch(
+            failover ->
+                failover.at().isBefore(moment)
+                    && moment.isBefore(failover.at().plus(Duration.ofHours(1))));
+  }
+
+  /** Returns whether the job was rescheduled, or retried while it was ready. */
+  boolean isStartMovedBefore(Instant moment) {
+    boolean isReady = true;
+    for (Event event : all(Event.class).sorted(Comparator.comparing(Event::at)).toList()) {
+      if (event.event().equals("reschedule") || (event.event().equals("retry") && isReady)) {
+        return event.at().isBefore(moment);
+      }
+      isReady = "ready".equals(event.code());
+    }
+    return false;
   }
 
   boolean isRepeatable() {

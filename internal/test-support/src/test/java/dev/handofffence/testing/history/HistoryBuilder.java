@@ -78,7 +78,10 @@ final class HistoryBuilder {
   /** Alice begins, hands off and sends. */
   static Fact[] attempt(int number) {
     return new Fact[] {
-      new Invocation(at(20), ALICE, number, true), new Handoff(at(30), ALICE, number), effect(40)
+      new Invocation(at(20), ALICE, number, true),
+      new Handoff(at(30), ALICE, number),
+      new Fact.HandoffRecord(at(25), number),
+      effect(40)
     };
   }
 

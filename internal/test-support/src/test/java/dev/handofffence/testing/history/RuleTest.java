@@ -90,7 +90,8 @@ class RuleTest {
     rule(
         Rule.HANDOFF_HOLDS_ITS_CLAIM,
         ambiguous("idempotent").and(new Handoff(at(61), ALICE, 1)),
-        ambiguous("idempotent").and(new Handoff(at(60), ALICE, 1)));
+        ambiguous("idempotent")
+            .and(new Handoff(at(60), ALICE, 1), new Fact.HandoffRecord(at(50), 1)));
     rule(
         Rule.ACKNOWLEDGED_WRITE_IS_DURABLE,
         ended("failed").and(new Canceled(at(60))),
@@ -148,8 +149,11 @@ class RuleTest {
             .and(attempt(1)));
     rule(
         Rule.SUCCESS_IS_NEVER_DISCARDED,
-        ended("failed").and(new Fact.Confirmed(at(900))),
-        ended("failed").and(new Fact.Confirmed(at(900)), new Event(at(900), "conflict", 0, null)));
+        ended("failed").and(new Fact.Evidence(at(900), "applied", 1)),
+        ended("failed")
+            .and(
+                new Fact.Evidence(at(900), "applied", 1),
+                new Event(at(900), "conflict", 0, null, null)));
     rule(
         Rule.PENDING_JOB_IS_NOT_RESENT,
         succeeded("idempotent").and(new Fact.Pending(at(-1))),
@@ -188,12 +192,76 @@ class RuleTest {
         ambiguous("reconcile_before_retry").and(suspended(60), new Reconciliation(at(560))));
   }
 
+  static {
+    Event retry = new Event(at(5), "retry", 0, "ann", "ready");
+    rule(
+        Rule.START_TIME_IS_KEPT,
+        delayed().and(new Event(at(3), "cancel", 0, "ann", "canceled"), retry),
+        delayed().and(retry));
+    Fact lost = new Fact.Recovered(at(60), 1, at(10), "unresolved");
+    rule(
+        Rule.RECOVERY_FOLLOWS_THE_HANDOFF_RECORD,
+        ambiguous("manual_resolution").and(lost),
+        ambiguous("manual_resolution").and(lost).and(attempt(1)));
+    rule(
+        Rule.HANDOFF_IS_RECORDED,
+        succeeded("provider_keyed").without(Fact.HandoffRecord.class),
+        succeeded("provider_keyed"));
+    rule(
+        Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS,
+        ready("provider_keyed").and(new Fact.Failover(at(-3_599_999))),
+        ready("provider_keyed").and(new Fact.Failover(at(-3_600_000))));
+    Fact pending = new Fact.Evidence(at(15), "pending", 0);
+    rule(
+        Rule.EVIDENCE_REFUSES_HANDOFFS,
+        succeeded("manual_resolution").and(pending),
+        succeeded("provider_keyed").and(pending));
+    rule(
+        Rule.EVIDENCE_KEEPS_AMBIGUITY,
+        ready("manual_resolution")
+            .and(pending, new Event(at(20), "no_data_loss", 0, "ann", "ready")),
+        ready("manual_resolution").and(pending, new Event(at(20), "resolve", 0, "ann", "ready")));
+    Fact late = new Fact.Evidence(at(90), "pending", 1);
+    Fact conflict = new Event(at(90), "conflict", 0, null, "unexpected_effect");
+    rule(
+        Rule.CONTRADICTION_IS_A_CONFLICT,
+        ended("failed").and(late),
+        ended("failed").and(late, new Fact.Rejected(at(60))));
+    rule(
+        Rule.CONFLICT_HAS_A_CAUSE,
+        succeeded("provider_keyed").and(late, conflict),
+        ended("failed").and(late, conflict));
+    boundary(Rule.PAUSED_JOB_IS_NOT_CLAIMED, new Fact.Paused(at(9)), new Fact.Paused(at(10)));
+    boundary(
+        Rule.CONCURRENCY_IS_LIMITED,
+        new Fact.Usage(at(10), "concurrency", false, 3, 2),
+        new Fact.Usage(at(10), "concurrency", false, 2, 2));
+    boundary(
+        Rule.RATE_IS_LIMITED,
+        new Fact.Usage(at(10), "rate", true, 3, 2),
+        new Fact.Usage(at(10), "rate", true, 2, 2));
+    boundary(
+        Rule.SCHEDULE_FIRES_EACH_RUN_ONCE,
+        new Fact.Run(at(0), at(1), 1, at(9), at(9)),
+        new Fact.Run(at(0), at(0), 1, at(9), at(9)));
+  }
+
+  private static void boundary(Rule rule, Fact broken, Fact sound) {
+    rule(rule, succeeded("idempotent").and(broken), succeeded("idempotent").and(sound));
+  }
+
+  private static HistoryBuilder delayed() {
+    return succeeded("idempotent")
+        .without(Enqueued.class)
+        .and(new Enqueued(at(1), WORK, "tenant/command", Duration.ofDays(1), null));
+  }
+
   private static Enqueued deadline(int millis) {
     return new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, at(millis));
   }
 
   private static Event suspended(int millis) {
-    return new Event(at(millis), "suspended", 1, null);
+    return new Event(at(millis), "suspended", 1, null, null);
   }
 
   @ParameterizedTest
@@ -257,7 +325,7 @@ class RuleTest {
         ended("failed")
             .and(
                 new Completion(at(70), "failed"),
-                new Event(at(80), "late_outcome", 1, "worker"),
+                new Event(at(80), "late_outcome", 1, "worker", null),
                 new AtRest(at(900)));
     assertThat(Rule.COMPLETION_CALLBACK_RUNS_ONCE.breaches(late.history())).isEmpty();
   }
@@ -269,7 +337,7 @@ class RuleTest {
         ended("failed")
             .and(
                 new Completion(at(70), "failed"),
-                new Event(at(80), "retry", 1, "ann"),
+                new Event(at(80), "retry", 1, "ann", null),
                 new AtRest(at(900)));
     assertThat(HistoryChecker.violations(again.history()))
         .extracting(Violation::rule)
@@ -281,7 +349,11 @@ class RuleTest {
 
   @Test
   void permitLostWithARestoredStore_isNoViolation() {
-    HistoryBuilder lost = ready("idempotent").and(attempt(1)).without(Handoff.class);
+    HistoryBuilder lost =
+        ready("idempotent")
+            .and(attempt(1))
+            .without(Handoff.class)
+            .without(Fact.HandoffRecord.class);
     assertThat(HistoryChecker.violations(lost.history())).isNotEmpty();
 
     assertThat(HistoryChecker.violations(lost.and(new Restored(at(70), at(5))).history()))
@@ -311,7 +383,7 @@ class RuleTest {
   void successByADecision_needsAnEffectOfAnyClaim() {
     HistoryBuilder decided =
         accepted("manual_resolution")
-            .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann"));
+            .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann", null));
     assertThat(HistoryChecker.violations(decided.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.SUCCESS_MATCHES_ITS_CLAIM);

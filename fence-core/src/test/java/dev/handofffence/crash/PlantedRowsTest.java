@@ -1,0 +1,70 @@
+package dev.handofffence.crash;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.testing.history.HistoryChecker;
+import dev.handofffence.testing.history.Rule;
+import dev.handofffence.testing.history.Violation;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The history checker must detect limits, pauses, failovers and runs that the workers never saw.
+ */
+class PlantedRowsTest {
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          CONCURRENCY_IS_LIMITED        | provider | (provider, concurrency) VALUES ('bank', 1)
+          CONCURRENCY_IS_LIMITED        | provider | (provider, scope_concurrency) VALUES ('bank', 1)
+          RATE_IS_LIMITED               | provider | (provider, rate, period) VALUES ('bank', 1, '1 day')
+          RATE_IS_LIMITED               | provider | (provider, scope_rate, scope_period) VALUES ('bank', 1, '1 day')
+          PAUSED_JOB_IS_NOT_CLAIMED     | pause    | VALUES (0, 'bank', '', 'epoch', 'ann', 'outage')
+          REPEATED_ENQUEUE_IS_AMBIGUOUS | failover | (failover_id, detected_at, lost_after, kind, lossless, ambiguous_jobs) \
+              SELECT 1, activated_at, 'epoch', 'copy', false, 0 FROM durable.epoch
+          """)
+  void ignoredRow_isDetected(Rule rule, String table, String row) throws Exception {
+    try (CrashFixture fixture = new CrashFixture()) {
+      fixture.enqueue(ProviderSafety.IDEMPOTENT);
+      HeldWorker first = fixture.hold(Breakpoint.SENT);
+      fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
+      fixture.recover();
+      first.resume();
+
+      fixture.store.database.execute(
+          "INSERT INTO durable.provider_contract SELECT contract_name, 'bank' FROM durable.work");
+      fixture.store.database.execute("INSERT INTO durable." + table + " " + row);
+
+      assertThat(fixture.violations()).extracting(Violation::rule).containsOnly(rule);
+      fixture.store.database.execute("DELETE FROM durable." + table); // close() checks again
+    }
+  }
+
+  @Test
+  void missingRun_isDetected() throws Exception {
+    try (Store store = new Store()) {
+      var contract = Store.definition(ProviderSafety.IDEMPOTENT);
+      store.queue().schedule(Schedule.every("report", Duration.ofDays(1), contract, "x"));
+      store.database.execute(
+          "UPDATE durable.schedule SET clock_offset = '24 hours', due_at = now()");
+      store.worker(contract, work -> WorkExit.succeeded("sent")).runOnce(1, Duration.ofMinutes(5));
+      assertThat(HistoryChecker.check(store.database.superuser())).isEmpty();
+
+      store.database.execute("UPDATE durable.schedule SET next_at = next_at + interval '48 hours'");
+
+      assertThat(HistoryChecker.check(store.database.superuser()))
+          .extracting(Violation::rule)
+          .containsOnly(Rule.SCHEDULE_FIRES_EACH_RUN_ONCE);
+    }
+  }
+}
