@@ -132,7 +132,7 @@ class ClusterLimitsTest {
 
     assertThat(
             flow.store.database.queryValue(
-                "SELECT concat_ws(' ', concurrency, rate, period, scope_concurrency, scope_rate, scope_period) FROM durable.provider JOIN durable.provider_contract USING (provider)"))
+                "SELECT concat_ws(' ', concurrency, rate, period, scope_concurrency, scope_rate, scope_period) FROM durable.provider JOIN durable.provider_contract USING (provider) WHERE provider = 'stripe'"))
         .isEqualTo("4 40 00:00:00.5 2 20 00:00:00.5");
     assertThat(HistoryChecker.check(flow.store.database.superuser())).as("seed %d", seed).isEmpty();
   }
@@ -172,8 +172,11 @@ class ClusterLimitsTest {
       assertThat(count("count(*) FROM public.ledger WHERE scope = '" + scope + "'"))
           .isCloseTo(calls / 3, withinPercentage(10));
     }
-    assertThat(new FlowHistory(flow.store.database.superuser(), false).maxConcurrency())
-        .isEqualTo(4);
+    assertThat(HistoryChecker.check(flow.store.database.superuser())).isEmpty();
+    flow.store.database.execute("UPDATE durable.provider SET concurrency = concurrency - 1");
+    assertThat(HistoryChecker.check(flow.store.database.superuser()))
+        .as("every slot was used")
+        .isNotEmpty();
   }
 
   /** Blocks the provider, kills a worker that has a lease, and waits until its slots are reused. */

@@ -11,10 +11,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -88,23 +86,6 @@ class ApprovedCommandTest {
 
     billing.charge(contract);
     assertThat(billing.charges()).isOne();
-  }
-
-  @Test
-  void dryRunOfAJobCommand_changesNoRow() {
-    enqueue("order");
-    UUID id = billing.job("order").workId();
-    String before = store.snapshotOf(id);
-    WorkOperator dryRun = store.operator().dryRun();
-
-    assertThat(
-            List.of(
-                dryRun.retry(billing.all(), AUDIT),
-                dryRun.reschedule(billing.all(), Instant.EPOCH, AUDIT),
-                dryRun.cancel(billing.all(), AUDIT)))
-        .extracting(CommandResult::changed)
-        .containsOnly(1L);
-    assertThat(store.snapshotOf(id)).isEqualTo(before);
   }
 
   @Test

@@ -1,4 +1,10 @@
 package dev.handofffence.internal.model;
+import static dev.handofffence.internal.model.Setup.Part.START_TIME;
+import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Part.FENCE;
 
 import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
@@ -18,18 +24,21 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the model with all features enabled. Visits millions of states and takes minutes. */
+/** Checks the model with many features at once. Visits millions of states and takes minutes. */
 @Tag("scale")
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 class ExhaustiveProtocolTest {
 
-  static Stream<Setup> whole() {
+  private static final Part[] MAIN_PARTS = {FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE};
+
+static Stream<Setup> whole() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)
         .flatMap(
             safety ->
                 Stream.of(
-                    Setup.of(safety, 2, 1, Part.values()),
-                    Setup.of(safety, 3, 0, Part.values()),
+                    Setup.of(safety, 2, 1, MAIN_PARTS), Setup.of(safety, 3, 0, MAIN_PARTS),
+Setup.of(safety, 2, 1, FENCE, COMMANDS, FAILOVER, MISTAKES),
+Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, LOSSLESS_FAILOVER, START_TIME, RESTORE),
                     Setup.of(safety, 2, 1, DEADLINE, COMMANDS, DISABLING, ROTATION, RESTORE)));
   }
 

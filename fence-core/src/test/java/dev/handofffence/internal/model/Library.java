@@ -197,7 +197,9 @@ final class Library implements AutoCloseable {
   }
 
   private String reportLate(Subject work, int generation, Exit exit) throws SQLException {
-    return text(OutcomeRecorder.finish(leases, runtime, report(work, generation, exit), UUID.randomUUID(), TIMEOUT));
+    return text(
+        OutcomeRecorder.finish(
+            leases, runtime, report(work, generation, exit), UUID.randomUUID(), TIMEOUT));
   }
 
   private String complete(Subject work, String reference, Evidence<String> evidence) {

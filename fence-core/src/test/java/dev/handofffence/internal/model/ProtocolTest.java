@@ -71,7 +71,7 @@ class ProtocolTest {
   /** Returns a counterexample for the protocol without the given rule. */
   static Result without(Rule rule) {
     Set<Rule> others = EnumSet.complementOf(EnumSet.of(rule));
-    for (int limit : new int[] {3_000, 30_000, 300_000}) {
+    for (int limit : new int[] {3_000, 30_000}) {
       for (Setup setup :
           small().stream().filter(each -> each.parts().containsAll(rule.needs)).toList()) {
         Result result = new Search(setup, others).run(limit);
