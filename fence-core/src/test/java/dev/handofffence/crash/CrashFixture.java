@@ -67,9 +67,16 @@ final class CrashFixture implements AutoCloseable {
     jobs.put(safety, send(safety));
   }
 
-  /** Enqueues the same request again. */
+  /** Enqueues the same request again, alone and in a batch. */
   void repeat(ProviderSafety safety) {
     send(safety);
+    store
+        .queue()
+        .scope(Store.SCOPE)
+        .enqueueAllAndCommit(
+            List.of(
+                Objects.requireNonNull(requests.get(safety)),
+                Store.request(BreakpointExecutor.definition(safety))));
   }
 
   private UUID send(ProviderSafety safety) {

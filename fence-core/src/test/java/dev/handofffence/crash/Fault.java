@@ -256,7 +256,9 @@ enum Fault {
 
     @Override
     List<Mutation> mutations() {
-      return List.of(new Mutation("queue/EnqueueSql", "isTrue(wasInserted)", "noCondition()"));
+      return List.of(
+          new Mutation(
+              "queue/InsertJobsSql", "wasInserted));", "org.jooq.impl.DSL.noCondition()));"));
     }
   },
 

@@ -1,16 +1,16 @@
 package dev.handofffence.internal.model;
-import static dev.handofffence.internal.model.Setup.Part.START_TIME;
-import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
-import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
-import static dev.handofffence.internal.model.Setup.Part.FENCE;
 
 import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Part.DISABLING;
+import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.FENCE;
+import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Part.RESTORE;
 import static dev.handofffence.internal.model.Setup.Part.ROTATION;
+import static dev.handofffence.internal.model.Setup.Part.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Contract.Safety;
@@ -29,16 +29,28 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 class ExhaustiveProtocolTest {
 
-  private static final Part[] MAIN_PARTS = {FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE};
+  private static final Part[] MAIN_PARTS = {
+    FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE
+  };
 
-static Stream<Setup> whole() {
+  static Stream<Setup> whole() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)
         .flatMap(
             safety ->
                 Stream.of(
-                    Setup.of(safety, 2, 1, MAIN_PARTS), Setup.of(safety, 3, 0, MAIN_PARTS),
-Setup.of(safety, 2, 1, FENCE, COMMANDS, FAILOVER, MISTAKES),
-Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, LOSSLESS_FAILOVER, START_TIME, RESTORE),
+                    Setup.of(safety, 2, 1, MAIN_PARTS),
+                    Setup.of(safety, 3, 0, MAIN_PARTS),
+                    Setup.of(safety, 2, 1, FENCE, COMMANDS, FAILOVER, MISTAKES),
+                    Setup.of(
+                        safety,
+                        2,
+                        0,
+                        FENCE,
+                        COMMANDS,
+                        FAILOVER,
+                        LOSSLESS_FAILOVER,
+                        START_TIME,
+                        RESTORE),
                     Setup.of(safety, 2, 1, DEADLINE, COMMANDS, DISABLING, ROTATION, RESTORE)));
   }
 

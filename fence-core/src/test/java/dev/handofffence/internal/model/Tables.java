@@ -89,9 +89,8 @@ final class Tables {
   /** The last claim that ended without an outcome, or 0. Only {@link Action} uses it. */
   int unreported;
 
-/** The rejection of its provider key finished the job. Only {@link Action} causes this. */
-boolean keyRejected;
-
+  /** The rejection of its provider key finished the job. Only {@link Action} causes this. */
+  boolean keyRejected;
 
   /** Expiry depends on time, so it is not stored and survives a crash. */
   boolean leaseEnded;
@@ -145,7 +144,8 @@ boolean keyRejected;
     copy.windowIsTooLong = windowIsTooLong;
     copy.hasStartTime = hasStartTime;
     copy.beforeStartTime = beforeStartTime;
-    copy.unreported = unreported; copy.keyRejected = keyRejected;
+    copy.unreported = unreported;
+    copy.keyRejected = keyRejected;
     copy.leaseEnded = leaseEnded;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
@@ -275,7 +275,8 @@ boolean keyRejected;
   String situation() {
     String rows = toString().replaceFirst(" revision \\d+", "");
     return rows
-        + unreported + keyRejected
+        + unreported
+        + keyRejected
         + latePending
         + attemptSucceeded
         + hasHandoff()

@@ -90,7 +90,8 @@ final class Transitions {
       writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
     } else {
       follow(t, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
-    } t.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
+    }
+    t.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
   }
 
   /** Returns whether stored evidence refuses a handoff (DUR140). */
@@ -126,7 +127,10 @@ final class Transitions {
 
   private void recordEvidence(Tables t, int generation, Exit exit) {
     boolean wasRuledOut = t.isFailedOrCanceled() || t.permits[generation] == Permit.NO_EFFECT;
-    boolean isHarmless = (contract.safety() == Safety.IDEMPOTENT && (t.hasSucceeded() || t.confirmed)) || (exit == Exit.PENDING && t.keyRejected); t.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
+    boolean isHarmless =
+        (contract.safety() == Safety.IDEMPOTENT && (t.hasSucceeded() || t.confirmed))
+            || (exit == Exit.PENDING && t.keyRejected);
+    t.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
     if (t.hasSucceeded()) {
       return;
     }
@@ -340,7 +344,8 @@ final class Transitions {
           (t.markedByFailover && has(Rule.FAILOVER_MARKS_RETRIED_JOBS))
               || (t.latePending && has(Rule.RETRY_AFTER_PENDING_IS_AMBIGUOUS));
       t.work = Work.ENQUEUED;
-      t.attempt = t.lastAttempt; t.keyRejected = false;
+      t.attempt = t.lastAttempt;
+      t.keyRejected = false;
       t.generation = has(Rule.RETRY_KEEPS_GENERATION) ? t.lastPermit() + 1 : 0;
     }
     takeOver(t, true);

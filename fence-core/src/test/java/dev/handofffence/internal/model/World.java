@@ -89,6 +89,8 @@ final class World extends Steps {
           t -> {
             transitions.claim(t);
             t.ledger = s.now.ledger & (1 << t.generation);
+            t.ambiguous = s.isRestored; // an earlier failover has marked the job
+
             transitions.end(t, Exit.LOST);
           });
     }
