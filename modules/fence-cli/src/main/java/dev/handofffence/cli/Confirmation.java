@@ -1,12 +1,12 @@
 package dev.handofffence.cli;
-import java.util.function.UnaryOperator;
-import java.util.Objects;
 
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.Console;
+import java.util.Objects;
 import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Option;
 
 /** The options and the prompt of commands that preview their effect. */
@@ -20,10 +20,12 @@ final class Confirmation {
       description = "Skips the confirmation prompt. Required without a terminal.")
   boolean skipsPrompt;
 
-private final UnaryOperator<String> terminal;
+  private final UnaryOperator<String> terminal;
 
-/** The terminal maps a prompt to its answer. */
-Confirmation(UnaryOperator<String> terminal) { this.terminal = terminal; }
+  /** The terminal maps a prompt to its answer. */
+  Confirmation(UnaryOperator<String> terminal) {
+    this.terminal = terminal;
+  }
 
   /**
    * Previews a job command, and applies it to exactly the confirmed jobs. Returns the exit code.
@@ -49,11 +51,11 @@ Confirmation(UnaryOperator<String> terminal) { this.terminal = terminal; }
   }
 
   /** Prompts on the system console. Without one, the answer is empty. */
-@SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
-static String readLine(String prompt) {
- Console console = System.console();
- return console == null ? "" : Objects.requireNonNullElse(console.readLine("%s", prompt), "");
-}
+  @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+  static String readLine(String prompt) {
+    Console console = System.console();
+    return console == null ? "" : Objects.requireNonNullElse(console.readLine("%s", prompt), "");
+  }
 
   boolean confirm(StoreCommand command, String question) {
     if (skipsPrompt || terminal.apply(question + " [y/N] ").strip().matches("(?i)y|yes")) {
