@@ -244,19 +244,22 @@ COMMENT ON FUNCTION durable.check_server() IS
 -- Combines the failovers whose replay period is open for a contract. Returns no row if there is none.
 CREATE FUNCTION durable.replay_period(contract_name text, safety durable.provider_safety)
     RETURNS TABLE (failover_id integer, lost_after timestamptz, detected_at timestamptz, has_reconciler boolean)
-    LANGUAGE sql
+    LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
 AS
 $$
-SELECT min(f.failover_id), min(f.lost_after), max(f.detected_at), c.has_reconciler
-FROM durable.failover f,
-     (SELECT (SELECT contract_name = ANY (w.reconcilers) FROM durable.worker w WHERE contract_name = ANY (w.contracts)
-              ORDER BY w.heartbeat_at DESC LIMIT 1) IS TRUE AS has_reconciler) c
-WHERE NOT f.lossless AND safety <> 'manual_resolution'
-  AND (f.detected_at > clock_timestamp() - interval '1 hour'
-    OR f.acknowledged_at IS NULL
-           AND (safety = 'reconcile_before_retry' OR c.has_reconciler AND f.detected_at > clock_timestamp() - interval '12 hours'))
-GROUP BY c.has_reconciler
+BEGIN
+    RETURN QUERY
+        SELECT min(f.failover_id), min(f.lost_after), max(f.detected_at), c.has_reconciler
+        FROM durable.failover f,
+             (SELECT (SELECT contract_name = ANY (w.reconcilers) FROM durable.worker w WHERE contract_name = ANY (w.contracts)
+                      ORDER BY w.heartbeat_at DESC LIMIT 1) IS TRUE AS has_reconciler) c
+        WHERE NOT f.lossless AND safety <> 'manual_resolution'
+          AND (f.detected_at > clock_timestamp() - interval '1 hour'
+            OR f.acknowledged_at IS NULL
+                   AND (safety = 'reconcile_before_retry' OR c.has_reconciler AND f.detected_at > clock_timestamp() - interval '12 hours'))
+        GROUP BY c.has_reconciler;
+END
 $$;
 
 -- After a failover, a new job may repeat one that ran and was lost, so it starts as ambiguous.
