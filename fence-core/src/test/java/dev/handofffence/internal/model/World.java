@@ -89,7 +89,7 @@ final class World extends Steps {
           t -> {
             transitions.claim(t);
             t.ledger = s.now.ledger & (1 << t.generation);
-            t.ambiguous = s.isRestored; // an earlier failover has marked the job
+            t.ambiguous = true; // a job that stays unambiguous is like one before its first claim
 
             transitions.end(t, Exit.LOST);
           });
