@@ -187,7 +187,8 @@ class ShopTest {
 
   @ParameterizedTest
   @CsvSource({"pm_card_visa, succeeded", "pm_declined, requires_payment_method"})
-  void webhookAfterASynchronousOutcome_isNoConflict(String method, String status) throws Exception {
+  void webhookAfterASynchronousOutcome_isNotAConflict(String method, String status)
+      throws Exception {
     pay(method);
     assertThat(deliver(stripe.update("pi_1", status))).isEqualTo("DUPLICATE");
   }

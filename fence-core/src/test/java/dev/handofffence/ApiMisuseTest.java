@@ -288,7 +288,7 @@ class ApiMisuseTest {
 
   /** The first attempt may have called the provider, so a later denial must not fail the job. */
   @Test
-  void ledgerRowOfAnEarlierAttempt_isNoProofThatNothingWasSent() {
+  void ledgerRowOfAnEarlierAttempt_keepsTheJobAmbiguous() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
     UUID work = application.store.enqueue(contract);
     for (int attempt = 1; attempt <= 2; attempt++) {

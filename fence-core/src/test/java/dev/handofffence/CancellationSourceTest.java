@@ -143,7 +143,7 @@ class CancellationSourceTest {
   }
 
   @Test
-  void closing_waitsForARunInProgress() throws Exception {
+  void close_waitsForARunningAction() throws Exception {
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch proceed = new CountDownLatch(1);
     CancellationToken.Registration registration =

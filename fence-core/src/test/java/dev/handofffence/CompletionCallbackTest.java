@@ -68,13 +68,14 @@ class CompletionCallbackTest {
 
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) throws Exception {
-      String end = work.state() + " " + work.result().or(work::code).orElse("");
-      calls.add(end);
+      String completion = work.state() + " " + work.result().or(work::code).orElse("");
+      calls.add(completion);
       tx.connection(
           connection -> {
             try (var statement = connection.createStatement()) {
               statement.execute(
-                  "INSERT INTO app.marker VALUES ('%s %s')".formatted(work.id(), end.strip()));
+                  "INSERT INTO app.marker VALUES ('%s %s')"
+                      .formatted(work.id(), completion.strip()));
             }
           });
       if (failures.getAndDecrement() > 0) {

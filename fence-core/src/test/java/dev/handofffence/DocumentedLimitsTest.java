@@ -32,7 +32,7 @@ class DocumentedLimitsTest {
   private static final WorkContract<String, String> CONTRACT =
       WorkContract.of("n", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
-  static Stream<Named<ThrowingCallable>> within() {
+  static Stream<Named<ThrowingCallable>> boundaryValues() {
     return Stream.of(
         Named.of("one attempt", () -> RetryPolicy.maxAttempts(1)),
         Named.of("a million attempts", () -> RetryPolicy.maxAttempts(1_000_000)),
@@ -45,7 +45,8 @@ class DocumentedLimitsTest {
             () -> CONTRACT.timeout(Duration.ofMillis(100)).leaseDuration(Duration.ofMillis(100))),
         Named.of("maximum lease", () -> CONTRACT.timeout(Duration.ofDays(30)).leaseDuration(DAY)),
         Named.of(
-            "long decision", () -> decision("a".repeat(200), "b".repeat(2000), "c".repeat(150))),
+            "maximum audit info lengths",
+            () -> auditInfo("a".repeat(200), "b".repeat(2000), "c".repeat(150))),
         Named.of("minimum windows", () -> RetentionPolicy.of(HOUR, Duration.ofDays(7))),
         Named.of("long role", () -> DatabaseRoles.of("a".repeat(63), "b", "c")),
         Named.of("minimum poll interval", () -> polling(MILLI, MILLI)),
@@ -55,7 +56,7 @@ class DocumentedLimitsTest {
         Named.of("256 offsets", () -> schedule(offsets(256), Duration.ofSeconds(256))));
   }
 
-  static Stream<Named<ThrowingCallable>> beyond() {
+  static Stream<Named<ThrowingCallable>> outOfRangeValues() {
     return Stream.of(
         Named.of("no attempt", () -> RetryPolicy.maxAttempts(0)),
         Named.of("too many attempts", () -> RetryPolicy.maxAttempts(1_000_001)),
@@ -72,10 +73,10 @@ class DocumentedLimitsTest {
             "a lease above the timeout",
             () -> CONTRACT.timeout(HOUR).leaseDuration(HOUR.plus(NANO))),
         Named.of("a long timeout", () -> CONTRACT.timeout(Duration.ofDays(31))),
-        Named.of("a long actor", () -> decision("a".repeat(201), "b", "c")),
-        Named.of("a long reason", () -> decision("a", "b".repeat(2001), "c")),
-        Named.of("a long id", () -> decision("a", "b", "c".repeat(151))),
-        Named.of("no actor", () -> decision("", "b", "c")),
+        Named.of("a long actor", () -> auditInfo("a".repeat(201), "b", "c")),
+        Named.of("a long reason", () -> auditInfo("a", "b".repeat(2001), "c")),
+        Named.of("a long id", () -> auditInfo("a", "b", "c".repeat(151))),
+        Named.of("no actor", () -> auditInfo("", "b", "c")),
         Named.of("an empty list", () -> list(0)),
         Named.of("too long a list", () -> list(1_001)),
         Named.of("a short window", () -> RetentionPolicy.of(HOUR.minus(NANO), Duration.ofDays(7))),
@@ -84,7 +85,7 @@ class DocumentedLimitsTest {
             "key TTL not above job TTL",
             () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
         Named.of("no states", () -> retention().onlyStates(Set.of())),
-        Named.of("open states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
+        Named.of("non-final states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
         Named.of("empty role name", () -> DatabaseRoles.of("a", "", "c")),
         Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
         Named.of("a role twice", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
@@ -108,13 +109,13 @@ class DocumentedLimitsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("within")
+  @MethodSource("boundaryValues")
   void boundaryValue_isValid(ThrowingCallable call) {
     assertThatCode(call).doesNotThrowAnyException();
   }
 
   @ParameterizedTest
-  @MethodSource("beyond")
+  @MethodSource("outOfRangeValues")
   void valueOutOfRange_isRejected(ThrowingCallable call) {
     assertThatThrownBy(call)
         .isInstanceOf(FenceException.class)
@@ -130,8 +131,8 @@ class DocumentedLimitsTest {
             .build());
   }
 
-  private static Worker.Builder polling(Duration fastest, Duration slowest) {
-    return worker().pollInterval(fastest, slowest);
+  private static Worker.Builder polling(Duration min, Duration max) {
+    return worker().pollInterval(min, max);
   }
 
   private static RetryPolicy schedule(List<Duration> offsets, Duration maxAge) {
@@ -147,7 +148,7 @@ class DocumentedLimitsTest {
     return WorkOperator.of(new PGSimpleDataSource()).list(WorkFilter.all(), limit);
   }
 
-  private static AuditInfo decision(String actor, String reason, String id) {
+  private static AuditInfo auditInfo(String actor, String reason, String id) {
     return AuditInfo.reason(reason).actor(actor).commandId(id);
   }
 

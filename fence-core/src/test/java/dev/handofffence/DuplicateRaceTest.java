@@ -57,14 +57,14 @@ class DuplicateRaceTest {
   @Test
   void blockedRequest_isInsertedAfterRollback() throws SQLException {
     try (CallerSession first = CallerSession.open(database)) {
-      EnqueueResult undone = enqueue(first, request("k1", "one"));
+      EnqueueResult rolledBack = enqueue(first, request("k1", "one"));
       var second = whileBlockedBy(first, request("k1", "one"));
 
       first.connection().rollback();
       assertThat(second)
           .succeedsWithin(300, SECONDS)
           .matches(result -> !result.isDuplicate())
-          .matches(result -> !result.workId().equals(undone.workId()));
+          .matches(result -> !result.workId().equals(rolledBack.workId()));
     }
   }
 
@@ -115,7 +115,7 @@ class DuplicateRaceTest {
                               request("k9", "nine"), request("k5", "five"), request("k1", "one"))));
       Waits.untilBlockedBy(database, backend);
 
-      // Blocked at k5, it holds k1 and not yet k9.
+      // While blocked on k5, the batch has locked k1 but not k9.
       assertThat(isLocked(request("k1", "one"))).isTrue();
       assertThat(isLocked(request("k9", "nine"))).isFalse();
       first.commit();

@@ -23,7 +23,7 @@ class EnqueueAllTest {
   private final DurableDatabase database = fixture.database();
 
   @Test
-  void oneRequest_isOneRoundTrip_twoForADuplicateAndThreeForAFirstUse() {
+  void roundTrips_areOneForNewJobTwoForDuplicateThreeForFirstUse() {
     CountingConnections connections = new CountingConnections(database.runtime());
 
     enqueueAll(connections, List.of(request("k1", "one")));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an queue costs, counted on the wire. */
+/** Counts the network round trips of enqueueing. */
 class EnqueueWireTest {
 
   private final EnqueueFixture fixture = new EnqueueFixture();
@@ -62,10 +62,10 @@ class EnqueueWireTest {
   void enqueueAllAndCommit_takesTwoRoundTripsForThousandJobs() throws Exception {
     DataSource runtime = runtime();
     WorkQueue queue = fixture.queue(runtime);
-    long toConnect = roundTripsOf(() -> runtime.getConnection().close());
+    long connectRoundTrips = roundTripsOf(() -> runtime.getConnection().close());
 
     assertThat(roundTripsOf(() -> queue.enqueueAllAndCommit(EnqueueFixture.requests(1_000, "key"))))
-        .isEqualTo(toConnect + 2);
+        .isEqualTo(connectRoundTrips + 2);
     assertThat(database.queryValue("SELECT count(*) FROM durable.dispatch")).isEqualTo("1001");
   }
 
@@ -86,10 +86,10 @@ class EnqueueWireTest {
   void enqueueAndCommit_takesOneRoundTrip() throws Exception {
     DataSource runtime = runtime();
     WorkQueue queue = fixture.queue(runtime);
-    long toConnect = roundTripsOf(() -> runtime.getConnection().close());
+    long connectRoundTrips = roundTripsOf(() -> runtime.getConnection().close());
 
     assertThat(roundTripsOf(() -> queue.enqueueAndCommit(request("k1", "one"))))
-        .isEqualTo(toConnect + 1);
+        .isEqualTo(connectRoundTrips + 1);
     assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("2");
   }
 

@@ -32,7 +32,7 @@ class ExitCodesTest {
 
   @ParameterizedTest
   @NullAndEmptySource
-  @SuppressWarnings("NullAway") // what an application without null checks may do
+  @SuppressWarnings("NullAway") // simulates an application without null checks
   void missingCode_becomesUnspecified(String code) {
     assertThat(new WorkExit.FailedWithoutEffect<String>(code).code()).isEqualTo("unspecified");
   }

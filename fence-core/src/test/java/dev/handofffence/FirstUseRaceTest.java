@@ -118,7 +118,7 @@ class FirstUseRaceTest {
 
       assertThat(mayLock("durable.scope_key('tenant-1')")).isFalse();
       assertThat(mayLock("durable.epoch_lock_key()")).isFalse();
-      // Shared: other callers that enqueue in the same scope do not wait.
+      // The locks are shared, so other enqueues in the same scope do not block.
       other.execute("SET LOCAL lock_timeout = '1s'");
       assertThat(fixture.queue().in(other.connection()).enqueue(request("k3", "three")))
           .matches(EnqueueFixture::isNew);

@@ -33,7 +33,7 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void scheduledRetryPastTheWindow_isNotPlanned() {
+  void scheduledRetryPastTheWindow_isNotScheduled() {
     WorkContract<String, String> contract =
         loseResponse(RetryPolicy.schedule(List.of(Duration.ZERO, ofDays(3), ofDays(7))));
 
@@ -43,7 +43,7 @@ class IdempotencyWindowTest {
   @Test
   void laterAmbiguousAttempts_doNotExtendTheWindow() {
     WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
-    billing.pass(ofHours(20));
+    billing.advance(ofHours(20));
     billing.chargeAndLoseResponse(contract);
     assertThat(billing.job("order").attempt()).isEqualTo(2);
 
@@ -60,7 +60,7 @@ class IdempotencyWindowTest {
   @Test
   void operatorRetryPastTheWindow_isRefused() {
     WorkContract<String, String> contract = loseResponse(RetryPolicy.maxAttempts(1));
-    billing.pass(ofDays(30));
+    billing.advance(ofDays(30));
 
     CommandResult result = store.operator().retry(billing.all().withKey("order"), AUDIT);
 
@@ -82,7 +82,7 @@ class IdempotencyWindowTest {
   void releaseAfterRestore_countsFromTheEnqueueTime() {
     WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF);
     billing.queue().enqueueAndCommit(contract.request("old", "x"));
-    billing.pass(ofHours(25));
+    billing.advance(ofHours(25));
     billing.queue().enqueueAndCommit(contract.request("recent", "x"));
     store.rotateEpoch();
 
@@ -99,13 +99,13 @@ class IdempotencyWindowTest {
         keyed(RetryPolicy.during(ofDays(1)).backoff(ofHours(1), ofHours(1)));
     billing.queue().enqueueAndCommit(contract.request("order", "x"));
     billing.exitWith(contract, WorkExit.ambiguous("timeout"));
-    billing.pass(ofDays(3));
+    billing.advance(ofDays(3));
     billing.charge(contract);
-    billing.pass(ofDays(3));
+    billing.advance(ofDays(3));
 
     store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
     billing.chargeAndLoseResponse(contract);
-    billing.pass(ofHours(1));
+    billing.advance(ofHours(1));
     billing.charge(contract);
 
     assertThat(billing.job("order").state()).isEqualTo(WorkState.SUCCEEDED);
@@ -115,7 +115,7 @@ class IdempotencyWindowTest {
   @Test
   void snoozePastTheWindow_suspendsTheJob() {
     WorkContract<String, String> contract = loseResponse(Store.LONG_BACKOFF);
-    billing.pass(ofHours(1));
+    billing.advance(ofHours(1));
     billing.exitWith(contract, WorkExit.snooze("not_ready", ofDays(1)));
 
     assertNotRepeatedAfter(ofDays(1), contract);
@@ -152,7 +152,7 @@ class IdempotencyWindowTest {
   }
 
   private void assertNotRepeatedAfter(Duration time, WorkContract<String, String> contract) {
-    billing.pass(time);
+    billing.advance(time);
     billing.charge(contract);
     assertThat(billing.charges()).isOne();
     assertThat(billing.job("order").state()).isEqualTo(WorkState.SUSPENDED);

@@ -21,10 +21,10 @@ import org.postgresql.ds.PGSimpleDataSource;
 class RequestLimitsTest {
 
   /** Has no database, so any connection attempt fails with DUR103. */
-  private final CountingConnections nowhere = new CountingConnections(new PGSimpleDataSource());
+  private final CountingConnections unreachable = new CountingConnections(new PGSimpleDataSource());
 
   @Test
-  void payloadOverTheLimit_isRejectedAndOneAtTheLimitIsNot() {
+  void payloadLimit_isInclusive() {
     assertInvalid(
         () -> queue(10).enqueueAndCommit(request("k1", "elevenbytes")),
         "maxPayloadBytes (10), but was 11 bytes");
@@ -171,7 +171,7 @@ class RequestLimitsTest {
   }
 
   private WorkQueue.Builder builder() {
-    return WorkQueue.builder(nowhere).storeId(UUID.randomUUID()).epoch(UUID.randomUUID());
+    return WorkQueue.builder(unreachable).storeId(UUID.randomUUID()).epoch(UUID.randomUUID());
   }
 
   private static RetryPolicy schedule(Duration... offsets) {
@@ -187,6 +187,6 @@ class RequestLimitsTest {
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
         .hasMessageContaining(message);
-    assertThat(nowhere.opened()).as("connections").isZero();
+    assertThat(unreachable.opened()).as("connections").isZero();
   }
 }

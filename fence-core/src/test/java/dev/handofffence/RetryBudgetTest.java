@@ -53,7 +53,7 @@ class RetryBudgetTest {
     enqueue();
     failAfter(Duration.ZERO);
     assertThat(failAfter(ofHours(20))).isEqualTo(WorkState.FAILED);
-    billing.pass(ofDays(3));
+    billing.advance(ofDays(3));
 
     assertThat(store.operator().retry(billing.all(), AUDIT)).hasToString("1 changed");
 
@@ -64,7 +64,7 @@ class RetryBudgetTest {
   void timeoutResolvedDaysLater_canBeRetried() {
     enqueue();
     billing.exitWith(contract, WorkExit.ambiguous("timeout"));
-    billing.pass(ofDays(3));
+    billing.advance(ofDays(3));
 
     store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
     store.operator().retry(billing.all(), AUDIT);
@@ -76,7 +76,7 @@ class RetryBudgetTest {
   @Test
   void longDelayedJobThatFailed_canBeRetried() {
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(2)));
-    billing.pass(ofDays(2));
+    billing.advance(ofDays(2));
     billing.exitWith(contract, WorkExit.failedWithoutEffect("bad_credentials"));
 
     store.operator().retry(billing.all().withKey("order"), AUDIT);
@@ -91,17 +91,17 @@ class RetryBudgetTest {
         .queue()
         .enqueueAndCommit(contract.request("order", "x").retryPolicy(ONE_DAY.maxAge(ofHours(45))));
     failAfter(Duration.ZERO);
-    billing.pass(ofHours(20));
+    billing.advance(ofHours(20));
 
     for (WorkExit<String> exit :
         List.<WorkExit<String>>of(
             WorkExit.snooze("not_ready", ofDays(3)), WorkExit.throttled("http_429", ofDays(3)))) {
       billing.exitWith(contract, exit);
-      billing.pass(ofHours(71));
+      billing.advance(ofHours(71));
       billing.charge(contract);
       assertThat(billing.charges()).isZero();
       assertThat(billing.job("order").attempt()).isOne();
-      billing.pass(ofHours(1));
+      billing.advance(ofHours(1));
     }
 
     assertThat(failAfter(Duration.ZERO)).isEqualTo(WorkState.READY);
@@ -140,7 +140,7 @@ class RetryBudgetTest {
   }
 
   private WorkState failAfter(Duration time) {
-    billing.pass(time);
+    billing.advance(time);
     billing.exitWith(contract, WorkExit.retryBeforeEffect("http_503"));
     return billing.job("order").state();
   }

@@ -15,7 +15,7 @@ class ScopeCollisionTest {
   @AutoClose private final Store store = new Store();
 
   @Test
-  void nameWithTheKeyOfAnotherScope_cannotAccessIt() {
+  void collidingName_cannotAccessTheOtherScope() {
     WorkContract<String, String> charge = Store.definition(ProviderSafety.PROVIDER_KEYED);
     WorkQueue queue = store.queue().scope("intruder");
     UUID job = queue.enqueueAndCommit(charge.request("order-1", "a note")).workId();

@@ -47,7 +47,7 @@ class ScopeSettingTest {
   }
 
   @Test
-  void scopeOfTheSession_survivesTheTransaction() throws SQLException {
+  void sessionLevelScope_survivesTheTransaction() throws SQLException {
     try (CallerSession caller = CallerSession.open(fixture.database())) {
       caller.execute("SELECT set_config('durable.scopes', '{2}', false)");
       caller.commit();

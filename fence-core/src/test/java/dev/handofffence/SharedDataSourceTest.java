@@ -108,7 +108,7 @@ class SharedDataSourceTest {
   }
 
   @Test
-  void secondApplication_isToldThatTheStoreIsTaken() {
+  void secondApplication_failsWithOneStorePerDatabaseHint() {
     try (SingleRoleDatabase first = new SingleRoleDatabase()) {
       DataSource second = PostgresServer.actingAs(DurableDatabase.RUNTIME, first.superuser());
       assertThatThrownBy(() -> WorkStore.of(second).deploy())
@@ -118,7 +118,7 @@ class SharedDataSourceTest {
   }
 
   @Test
-  void unrelatedSchemaNamedDurable_isNamed() {
+  void unrelatedSchemaNamedDurable_isNamedInTheError() {
     database.execute(
         "DROP SCHEMA durable CASCADE; CREATE SCHEMA durable; CREATE TABLE durable.goods (id int)");
     assertThatThrownBy(() -> WorkStore.of(database.superuser()).deploy())

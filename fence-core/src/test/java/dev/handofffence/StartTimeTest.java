@@ -145,10 +145,10 @@ class StartTimeTest {
   }
 
   private void assertRunsAfter(Duration delay, WorkContract<String, String> type) {
-    billing.pass(delay.minusHours(1));
+    billing.advance(delay.minusHours(1));
     billing.charge(type);
     assertThat(billing.charges()).isZero();
-    billing.pass(ofHours(2));
+    billing.advance(ofHours(2));
     billing.charge(type);
     assertThat(billing.charges()).isOne();
   }

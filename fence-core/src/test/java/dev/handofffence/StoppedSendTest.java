@@ -79,7 +79,7 @@ class StoppedSendTest {
 
   /** Simulates a second thread that starts a handoff after the first has committed. */
   @Test
-  void handoffBetweenAnotherAndItsSend_isRejected() {
+  void secondHandoffBeforeTheSend_isRejected() {
     AtomicReference<WorkContext<String, String>> attempt = new AtomicReference<>();
     application.store.enqueue(ONE_ATTEMPT);
 
@@ -143,13 +143,13 @@ class StoppedSendTest {
   }
 
   /** Returns a worker that runs a hook between the commit and the provider call. */
-  private static Worker.Builder worker(Callable<?> afterTheCommit, Body<String, String> body) {
+  private static Worker.Builder worker(Callable<?> afterCommit, Body<String, String> body) {
     WorkListener listener =
         new WorkListener() {
           @Override
           public void onHandoff(Event event) {
             try {
-              afterTheCommit.call();
+              afterCommit.call();
             } catch (Exception e) {
               throw new IllegalStateException(e);
             }

@@ -68,17 +68,17 @@ class SynchronousReplicationTest {
   }
 
   @Test
-  void enqueueAndItsDuplicate_waitForTheStandby() {
+  void firstAndDuplicateEnqueue_waitForTheStandby() {
     assertNeverAcknowledged(() -> queue.enqueueAndCommit(contract.request("second", "a note")));
   }
 
   @Test
-  void cancellationAndItsRepetition_waitForTheStandby() {
+  void firstAndRepeatedCancel_waitForTheStandby() {
     assertNeverAcknowledged(() -> queue.cancel(contract, "first"));
   }
 
   @Test
-  void disablingAScopeAndItsRepetition_waitForTheStandby() {
+  void firstAndRepeatedDisableScope_waitForTheStandby() {
     assertNeverAcknowledged(
         () ->
             WorkOperator.of(DATABASE)

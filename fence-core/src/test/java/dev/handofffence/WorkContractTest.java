@@ -34,7 +34,7 @@ class WorkContractTest {
   }
 
   @Test
-  void upgrade_readsWhatTheOldVersionWrote() throws Exception {
+  void upgrade_decodesOldPayloads() throws Exception {
     byte[] old =
         WorkContract.of("charge-card", OldCharge.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .payloadCodec()

@@ -4,17 +4,15 @@ import java.util.UUID;
 import org.jooq.DSLContext;
 
 /** A payment provider that charges once for each key, and remembers all calls. */
-record Bank(DSLContext books) implements PaymentProvider {
+record Bank(DSLContext db) implements PaymentProvider {
 
   Bank {
-    books.execute(
-        "CREATE TABLE IF NOT EXISTS bank_call (key uuid, customer integer, cents bigint)");
+    db.execute("CREATE TABLE IF NOT EXISTS bank_call (key uuid, customer integer, cents bigint)");
   }
 
   @Override
   public String charge(UUID key, Charge charge) {
-    books.execute(
-        "INSERT INTO bank_call VALUES (?, ?, ?)", key, charge.customerId(), charge.cents());
+    db.execute("INSERT INTO bank_call VALUES (?, ?, ?)", key, charge.customerId(), charge.cents());
     return "ch_" + key;
   }
 
@@ -26,7 +24,7 @@ record Bank(DSLContext books) implements PaymentProvider {
     return count("count(DISTINCT key)");
   }
 
-  private int count(String what) {
-    return books.fetchSingle("SELECT " + what + " FROM bank_call").get(0, Integer.class);
+  private int count(String aggregate) {
+    return db.fetchSingle("SELECT " + aggregate + " FROM bank_call").get(0, Integer.class);
   }
 }

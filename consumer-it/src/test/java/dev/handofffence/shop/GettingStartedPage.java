@@ -51,7 +51,7 @@ final class GettingStartedPage {
             .toList();
   }
 
-  /** Follows the page from top to bottom; returns the files that the reader has written. */
+  /** Executes the tutorial's steps in order and returns the created files. */
   List<Path> follow(Shell shell) throws Exception {
     List<Path> files = new ArrayList<>();
     String output = "";
@@ -70,7 +70,7 @@ final class GettingStartedPage {
     return files;
   }
 
-  /** Writes the files of the page; returns them. */
+  /** Writes and returns the tutorial's files. */
   List<Path> write() throws IOException {
     List<Path> files = new ArrayList<>();
     for (Block block : blocks) {

@@ -32,7 +32,7 @@ final class ObservedPool implements DataSource, AutoCloseable {
     executors.add(Thread.currentThread());
   }
 
-  int heldHere() {
+  int heldByCurrentThread() {
     return held.get();
   }
 

@@ -16,14 +16,14 @@ class SmallPoolTest {
   private static final int ORDERS = 40;
 
   @Test
-  void noExecutorWaitsForAConnectionWhileItHasOne() throws InterruptedException {
+  void executors_neverHoldTwoConnections() throws InterruptedException {
     try (ShopDatabase shop = new ShopDatabase();
         ObservedPool pool = new ObservedPool(shop.login, 10)) {
       CountDownLatch charged = new CountDownLatch(ORDERS);
       AtomicInteger chargedWithAConnection = new AtomicInteger();
       PaymentProvider provider =
           (key, charge) -> {
-            chargedWithAConnection.addAndGet(pool.heldHere());
+            chargedWithAConnection.addAndGet(pool.heldByCurrentThread());
             charged.countDown();
             return "ch_" + key;
           };

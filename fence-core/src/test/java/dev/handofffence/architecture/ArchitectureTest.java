@@ -47,7 +47,7 @@ import org.jooq.DSLContext;
 /** Enforces package dependencies and responsibilities. */
 @AnalyzeClasses(
     packages = "dev.handofffence",
-    importOptions = ArchitectureTest.OnlyTheLibrary.class)
+    importOptions = ArchitectureTest.ProductionClasses.class)
 class ArchitectureTest {
 
   private static final String BASE = "dev.handofffence";
@@ -56,7 +56,7 @@ class ArchitectureTest {
   private static final String TRANSACTION = BASE + ".internal.jdbc..";
 
   /** Excludes tests, test support and generated types, which share the base package. */
-  static final class OnlyTheLibrary implements ImportOption {
+  static final class ProductionClasses implements ImportOption {
 
     private static final String CLASSES =
         HandoffFence.class.getProtectionDomain().getCodeSource().getLocation().getPath();
@@ -161,7 +161,7 @@ class ArchitectureTest {
           .orShould()
           .callMethod(Connection.class, "setSavepoint");
 
-  /** CancellationSource borrows the JVM's common pool for its time-out and starts no thread. */
+  /** CancellationSource borrows the JVM's common pool for its timeout and starts no thread. */
   @ArchTest
   static final ArchRule threads_startInOnePackage =
       noClasses()
@@ -174,7 +174,7 @@ class ArchitectureTest {
 
   @ArchTest
   static final ArchRule jvmClock_isNotUsed =
-      noClasses().should().accessTargetWhere(readsTheJvmsClock());
+      noClasses().should().accessTargetWhere(readsSystemClock());
 
   @ArchTest
   static final ArchRule classes_areFinal =
@@ -209,7 +209,7 @@ class ArchitectureTest {
                 || access.getTargetOwner().isEquivalentTo(Executors.class));
   }
 
-  private static DescribedPredicate<JavaAccess<?>> readsTheJvmsClock() {
+  private static DescribedPredicate<JavaAccess<?>> readsSystemClock() {
     Set<Class<?>> clocks =
         Set.of(
             Instant.class,

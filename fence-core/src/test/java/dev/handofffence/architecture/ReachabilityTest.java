@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Walks the call graph from the public API to find code that is unused or used only by tests. */
 @AnalyzeClasses(
     packages = "dev.handofffence",
-    importOptions = ArchitectureTest.OnlyTheLibrary.class)
+    importOptions = ArchitectureTest.ProductionClasses.class)
 class ReachabilityTest {
 
   @ArchTest

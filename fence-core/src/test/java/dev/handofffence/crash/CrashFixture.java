@@ -41,7 +41,7 @@ final class CrashFixture implements AutoCloseable {
   private final Worker.Builder healthyWorker;
   private final Map<ProviderSafety, WorkRequest<String, String>> requests =
       new EnumMap<>(ProviderSafety.class);
-  private final List<HeldWorker> held = new ArrayList<>();
+  private final List<BlockedWorker> held = new ArrayList<>();
   private final Map<ProviderSafety, UUID> jobs = new EnumMap<>(ProviderSafety.class);
 
   CrashFixture() {
@@ -118,8 +118,8 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Starts an in-process worker and waits until its attempt reaches the breakpoint. */
-  HeldWorker hold(Breakpoint breakpoint) throws InterruptedException {
-    HeldWorker worker = HeldWorker.at(breakpoint, this);
+  BlockedWorker hold(Breakpoint breakpoint) throws InterruptedException {
+    BlockedWorker worker = BlockedWorker.at(breakpoint, this);
     held.add(worker);
     return worker;
   }
@@ -134,7 +134,7 @@ final class CrashFixture implements AutoCloseable {
   /** Expires and recovers all leases, then waits until the retries are due. */
   void loseLeases() {
     expireLeases();
-    settleLeases();
+    recoverLeases();
     Waits.until(
         store.database,
         "SELECT count(*) = 0 FROM durable.dispatch"
@@ -142,14 +142,14 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Runs a worker for an unrelated contract, which recovers leases but claims nothing. */
-  void settleLeases() {
+  void recoverLeases() {
     store
         .worker(Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded(""))
         .runOnce(1, Duration.ofMinutes(5));
   }
 
   void cancel(ProviderSafety safety) {
-    assertChangedOne(store.operator().cancel(only(safety), TICKET));
+    assertChangedOne(store.operator().cancel(filterFor(safety), TICKET));
   }
 
   /** Runs a healthy worker once. */
@@ -158,23 +158,23 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Resolves the job as not applied and retries it. */
-  void proveNotApplied(ProviderSafety safety) {
-    assertChangedOne(store.operator().resolve(only(safety), Evidence.notApplied(), TICKET));
+  void resolveAsNotApplied(ProviderSafety safety) {
+    assertChangedOne(store.operator().resolve(filterFor(safety), Evidence.notApplied(), TICKET));
     if (state(safety).startsWith("suspended")) {
       retry(safety);
     }
   }
 
   void retry(ProviderSafety safety) {
-    assertChangedOne(store.operator().retry(only(safety), TICKET));
+    assertChangedOne(store.operator().retry(filterFor(safety), TICKET));
   }
 
-  private WorkFilter only(ProviderSafety safety) {
+  private WorkFilter filterFor(ProviderSafety safety) {
     return jobFilter(Store.SCOPE, work(safety));
   }
 
   UUID work(ProviderSafety safety) {
-    return Objects.requireNonNull(jobs.get(safety), "an accepted job");
+    return Objects.requireNonNull(jobs.get(safety), "an enqueued job");
   }
 
   /** Returns the state, or {@code suspended/reason}. */
@@ -182,17 +182,17 @@ final class CrashFixture implements AutoCloseable {
     return store.state(work(safety));
   }
 
-  /** States of the permits, oldest first. */
+  /** Returns the permit states, oldest first. */
   String permits(ProviderSafety safety) {
     return store.permits(work(safety));
   }
 
-  /** How often the provider was called. */
+  /** Returns the number of provider calls. */
   int effects(ProviderSafety safety) {
     return provider.calls(work(safety));
   }
 
-  /** How many handoffs the application committed. */
+  /** Returns the number of committed handoffs. */
   int handoffs(ProviderSafety safety) {
     return Integer.parseInt(query(safety, "SELECT count(*) FROM app.handoff"));
   }
@@ -222,7 +222,7 @@ final class CrashFixture implements AutoCloseable {
   public void close() {
     try (store;
         provider) {
-      held.forEach(HeldWorker::end);
+      held.forEach(BlockedWorker::finish);
       assertThat(violations()).isEmpty();
     }
   }

@@ -39,9 +39,10 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      HeldWorker late = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker late = fixture.hold(Breakpoint.STARTED);
       fixture.loseLeases();
-      fixture.hold(Breakpoint.SENT); // stays held: its late success would repair the permit
+      fixture.hold(
+          Breakpoint.SENT); // never resumed, because its late success would repair the permit
       late.resume();
     }
 
@@ -76,9 +77,9 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      HeldWorker open = fixture.hold(Breakpoint.DECIDED);
+      BlockedWorker open = fixture.hold(Breakpoint.DECIDED);
       fixture.expireLeases();
-      fixture.settleLeases();
+      fixture.recoverLeases();
       open.resume();
     }
 
@@ -155,7 +156,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.hold(Breakpoint.SENT);
       fixture.loseLeases();
       fixture.recover();
       late.resume();
@@ -210,9 +211,9 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.hold(Breakpoint.SENT);
       fixture.loseLeases();
-      HeldWorker next = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker next = fixture.hold(Breakpoint.STARTED);
       late.resume();
       next.resume();
     }
@@ -231,11 +232,11 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(RECONCILE_BEFORE_RETRY);
-      HeldWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.hold(Breakpoint.SENT);
       fixture.loseLeases();
-      fixture.proveNotApplied(RECONCILE_BEFORE_RETRY);
+      fixture.resolveAsNotApplied(RECONCILE_BEFORE_RETRY);
       fixture.observations.wronglyResolved(fixture.work(RECONCILE_BEFORE_RETRY));
-      HeldWorker next = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker next = fixture.hold(Breakpoint.STARTED);
       late.resume();
       next.resume();
     }

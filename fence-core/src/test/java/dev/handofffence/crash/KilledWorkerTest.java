@@ -72,7 +72,7 @@ class KilledWorkerTest {
 
   @ParameterizedTest
   @EnumSource(Breakpoint.class)
-  void claimAfterTheKill_hasAGenerationOfItsOwnAndCostsNoAttempt(Breakpoint killedAt) {
+  void claimAfterTheKill_hasANewGenerationAndConsumesNoAttempt(Breakpoint killedAt) {
     Crash crash = crash(killedAt);
 
     for (ProviderSafety safety : ProviderSafety.values()) {
@@ -109,9 +109,9 @@ class KilledWorkerTest {
   @EnumSource(
       value = ProviderSafety.class,
       names = {"RECONCILE_BEFORE_RETRY", "MANUAL_RESOLUTION"})
-  void handoffCommittedButNotSent_isNotSentByAnAttemptThatAnOperatorAllows(ProviderSafety safety) {
+  void handoffCommittedButNotSent_isNotSentByAnOperatorRetry(ProviderSafety safety) {
     try (CrashFixture fixture = new Crash(Breakpoint.HANDED_OFF).fixture) {
-      fixture.proveNotApplied(safety);
+      fixture.resolveAsNotApplied(safety);
       assertThat(fixture.recover().suspended()).isEqualTo(1);
 
       assertThat(fixture.store.history(fixture.work(safety)))

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A worker that is paused (SIGSTOP) past its lease is refused by the fence, and its late outcomes
  * are only added to the history.
  */
-@DisabledOnOs(value = OS.WINDOWS, disabledReason = "it cannot stop a process from outside")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "requires SIGSTOP")
 @Tag("slow")
 class PausedWorkerTest {
 
@@ -27,9 +27,9 @@ class PausedWorkerTest {
   void workerPausedInItsHandoff_keepsItsJobsAndFinishesThem() {
     fixture.enqueueAll();
     try (WorkerProcess worker = paused(Breakpoint.DECIDED, 4, 1, 100)) {
-      RunResult tried = fixture.recover();
-      assertThat(tried.claimed()).isZero();
-      assertThat(tried.suspended()).isZero();
+      RunResult recovery = fixture.recover();
+      assertThat(recovery.claimed()).isZero();
+      assertThat(recovery.suspended()).isZero();
       worker.resume();
 
       assertThat(worker.next()).contains("lateOutcomes=0", "succeeded=4");
@@ -55,15 +55,15 @@ class PausedWorkerTest {
 
       assertThat(worker.next()).contains("lateOutcomes=4", "succeeded=0");
     }
-    assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
-    assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
-    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
+    assertFinalState(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
+    assertFinalState(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
+    assertFinalState(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
+    assertFinalState(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
   }
 
   @ParameterizedTest
   @EnumSource(names = {"CLAIMED", "STARTED"})
-  void workerPausedBeforeItsHandoff_isRefusedByItsFences(Breakpoint breakpoint) {
+  void workerPausedBeforeItsHandoff_isRefused(Breakpoint breakpoint) {
     fixture.enqueueAll();
     try (WorkerProcess worker = paused(breakpoint, 4, 1, 100)) {
       fixture.recover();
@@ -77,10 +77,10 @@ class PausedWorkerTest {
               "refused DUR110 RECONCILE_BEFORE_RETRY");
       assertThat(worker.next()).contains("lateOutcomes=4");
     }
-    assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 1, "no_effect");
-    assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 1, "no_effect");
-    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "no_effect");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "no_effect");
+    assertFinalState(ProviderSafety.IDEMPOTENT, "succeeded", 1, "no_effect");
+    assertFinalState(ProviderSafety.PROVIDER_KEYED, "succeeded", 1, "no_effect");
+    assertFinalState(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "no_effect");
+    assertFinalState(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "no_effect");
   }
 
   @Test
@@ -92,18 +92,18 @@ class PausedWorkerTest {
 
       assertThat(worker.next()).contains("lateOutcomes=4", "succeeded=0");
     }
-    assertEnded(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
-    assertEnded(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
-    assertEnded(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
-    assertEnded(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
+    assertFinalState(ProviderSafety.IDEMPOTENT, "succeeded", 2, "unresolved");
+    assertFinalState(ProviderSafety.PROVIDER_KEYED, "succeeded", 2, "unresolved");
+    assertFinalState(ProviderSafety.RECONCILE_BEFORE_RETRY, "succeeded", 1, "applied");
+    assertFinalState(ProviderSafety.MANUAL_RESOLUTION, "succeeded", 1, "applied");
   }
 
   @Test
-  void workerPausedBeforeItsHandoff_isRefusedWhileAnotherRunsItsWork() throws Exception {
+  void workerPausedBeforeItsHandoff_isRefusedAfterATakeover() throws Exception {
     fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
     try (WorkerProcess worker = paused(Breakpoint.STARTED, 1, 1, 100)) {
       fixture.loseLeases();
-      HeldWorker competitor = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker competitor = fixture.hold(Breakpoint.STARTED);
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR104 PROVIDER_KEYED");
@@ -145,7 +145,7 @@ class PausedWorkerTest {
    *
    * @param late the expected permit state of the lost claim
    */
-  private void assertEnded(ProviderSafety safety, String state, int effects, String late) {
+  private void assertFinalState(ProviderSafety safety, String state, int effects, String late) {
     assertThat(fixture.state(safety)).isEqualTo(state);
     assertThat(fixture.effects(safety)).isEqualTo(effects);
     assertThat(fixture.store.history(fixture.work(safety))).contains(" late_outcome");

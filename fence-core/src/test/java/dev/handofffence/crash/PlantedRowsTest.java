@@ -36,7 +36,7 @@ class PlantedRowsTest {
   void ignoredRow_isDetected(Rule rule, String table, String row) throws Exception {
     try (CrashFixture fixture = new CrashFixture()) {
       fixture.enqueue(ProviderSafety.IDEMPOTENT);
-      HeldWorker first = fixture.hold(Breakpoint.SENT);
+      BlockedWorker first = fixture.hold(Breakpoint.SENT);
       fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
       fixture.recover();
       first.resume();

@@ -17,11 +17,11 @@ class EveryProblemTest {
   @ParameterizedTest
   @EnumSource
   void problem_isReachableThroughThePublicApi(Problem problem) throws Exception {
-    assertThat(provoke(problem)).isEqualTo(problem);
+    assertThat(trigger(problem)).isEqualTo(problem);
   }
 
   /** The switch has no default, so a new problem code does not compile without a scenario. */
-  private Problem provoke(Problem problem) throws Exception {
+  private Problem trigger(Problem problem) throws Exception {
     return switch (problem) {
       case INVALID_REQUEST -> fixture.oversizedPayload();
       case TRANSACTION_REQUIRED -> fixture.enqueueWithoutATransaction();
@@ -33,26 +33,26 @@ class EveryProblemTest {
       case SCOPE_DISABLED -> fixture.enqueueInADisabledScope();
       case EPOCH_MISMATCH -> fixture.enqueueAfterARotation();
       case CONTRACT_UNAVAILABLE -> fixture.suspendedByACodecThatThrows();
-      case WORK_TERMINAL -> fixture.cancellationOfCanceledWork();
+      case WORK_TERMINAL -> fixture.cancelCanceledJob();
       case WORK_NOT_FOUND -> fixture.fenceAfter("work", "work_id = gen_random_uuid()");
-      case REVISION_CONFLICT -> fixture.cancellationOfAnEarlierRevision();
-      case SCOPE_NOT_FOUND -> fixture.disablingOfAnUnknownScope();
+      case REVISION_CONFLICT -> fixture.cancelWithStaleRevision();
+      case SCOPE_NOT_FOUND -> fixture.disableUnknownScope();
       case UNSUPPORTED_DATABASE -> fixture.anotherDatabaseProduct();
-      case ERASURE_REFUSED -> fixture.erasureOfAnActiveScope();
+      case ERASURE_REFUSED -> fixture.eraseActiveScope();
       case WORK_PURGED -> fixture.payloadOfAnErasedJob();
       case SCOPE_COLLISION -> fixture.enqueueInACollidingScope();
-      case FLOW_TARGET_NOT_FOUND -> fixture.pauseOfAnUnknownProvider();
-      case SCHEDULE_NOT_FOUND -> fixture.pauseOfAnUnknownSchedule();
+      case FLOW_TARGET_NOT_FOUND -> fixture.pauseUnknownProvider();
+      case SCHEDULE_NOT_FOUND -> fixture.pauseUnknownSchedule();
       case SCHEDULE_FAILED -> fixture.scheduleInAnUnknownZone();
       case STORE_MISMATCH -> fixture.enqueueInAnotherStore();
-      case TRANSITION_REJECTED -> fixture.releaseOfReadyWork();
+      case TRANSITION_REJECTED -> fixture.releaseReadyJob();
       case IDEMPOTENCY_WINDOW_PASSED -> fixture.retryPastTheWindow();
-      case EVIDENCE_REQUIRED -> fixture.retryOfAnAmbiguousJob();
-      case NOT_REQUESTED -> fixture.bulkRetryOfACanceledJob();
-      case SEVERAL_JOBS_MATCH -> fixture.cancellationOfASharedKey();
+      case EVIDENCE_REQUIRED -> fixture.retryAmbiguousJob();
+      case NOT_REQUESTED -> fixture.bulkRetryCanceledJob();
+      case SEVERAL_JOBS_MATCH -> fixture.cancelBySharedKey();
       case NOT_AMBIGUOUS -> fixture.secondResolution();
       case RESULT_INVALID -> fixture.resolutionWithoutItsResult();
-      case COMMAND_IN_PROGRESS -> fixture.cancellationOfLockedWork();
+      case COMMAND_IN_PROGRESS -> fixture.cancelLockedJob();
       case NO_LIVE_INVOCATION -> fixture.fenceAfterItsInvocation();
       case PERMIT_INVALID ->
           fixture.fenceAfter("permit", "state = 'no_effect', settled_at = clock_timestamp()");
@@ -66,7 +66,7 @@ class EveryProblemTest {
       case HANDOFF_NOT_COMMITTED -> fixture.handoffThatIsRolledBack();
       case EFFECT_CONFIRMED -> fixture.fenceAfter("dispatch", "confirmed = true");
       case EXIT_CONTRADICTS_SEND -> fixture.failureAfterASend();
-      case OUTCOME_PENDING -> fixture.retryOfPendingWork();
+      case OUTCOME_PENDING -> fixture.retryPendingJob();
       case SCHEMA_MISSING -> fixture.schemaAfter("ALTER SCHEMA durable RENAME TO elsewhere");
       case SCHEMA_TOO_OLD ->
           fixture.schemaAfter(

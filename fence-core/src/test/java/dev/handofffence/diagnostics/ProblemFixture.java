@@ -82,9 +82,9 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem databaseThatDoesNotExist() {
-    PGSimpleDataSource nowhere = (PGSimpleDataSource) database.runtime();
-    nowhere.setDatabaseName("there_is_no_such_database");
-    return thrownBy(() -> WorkStore.of(nowhere).check());
+    PGSimpleDataSource unreachable = (PGSimpleDataSource) database.runtime();
+    unreachable.setDatabaseName("there_is_no_such_database");
+    return thrownBy(() -> WorkStore.of(unreachable).check());
   }
 
   Problem anotherDatabaseProduct() {
@@ -144,18 +144,18 @@ final class ProblemFixture implements AutoCloseable {
     return suspensionOf(work);
   }
 
-  Problem retryOfAnAmbiguousJob() {
+  Problem retryAmbiguousJob() {
     enqueue();
     change("dispatch", "ambiguous = true");
     return refused(operator().retry(WorkFilter.all(), TICKET));
   }
 
-  Problem bulkRetryOfACanceledJob() {
+  Problem bulkRetryCanceledJob() {
     assertChangedOne(operator().cancel(jobFilter(SCOPE, enqueue()), TICKET));
     return refused(operator().retry(WorkFilter.all(), TICKET));
   }
 
-  Problem cancellationOfASharedKey() {
+  Problem cancelBySharedKey() {
     enqueue();
     queue().scope("shop-2").enqueueAndCommit(SEND.request("c", "a note"));
     return thrownBy(() -> operator().cancel(WorkFilter.byKey("c"), TICKET));
@@ -183,19 +183,19 @@ final class ProblemFixture implements AutoCloseable {
     return byCode(operator().list(jobFilter(SCOPE, work), 1).get(0).code().orElseThrow());
   }
 
-  Problem retryOfPendingWork() {
+  Problem retryPendingJob() {
     UUID work = enqueue();
     runOnce(attempt -> WorkExit.pending("pi_1", Duration.ofDays(1)));
     return refused(operator().retry(jobFilter(SCOPE, work), TICKET));
   }
 
-  Problem cancellationOfCanceledWork() {
+  Problem cancelCanceledJob() {
     UUID work = enqueue();
     assertChangedOne(operator().cancel(jobFilter(SCOPE, work), TICKET));
     return refused(operator().cancel(jobFilter(SCOPE, work), TICKET));
   }
 
-  Problem erasureOfAnActiveScope() {
+  Problem eraseActiveScope() {
     enqueue();
     return thrownBy(() -> WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "request"));
   }
@@ -216,11 +216,11 @@ final class ProblemFixture implements AutoCloseable {
     return thrownBy(this::enqueue);
   }
 
-  Problem pauseOfAnUnknownProvider() {
+  Problem pauseUnknownProvider() {
     return thrownBy(() -> operator().pause(FlowTarget.ofProvider("unknown"), TICKET));
   }
 
-  Problem pauseOfAnUnknownSchedule() {
+  Problem pauseUnknownSchedule() {
     return thrownBy(() -> operator().pauseSchedule(SCOPE, "unknown", TICKET));
   }
 
@@ -231,15 +231,15 @@ final class ProblemFixture implements AutoCloseable {
     return byCode(operator().schedules("", 1).get(0).error().orElseThrow().split(":", 2)[0]);
   }
 
-  Problem disablingOfAnUnknownScope() {
+  Problem disableUnknownScope() {
     return thrownBy(() -> operator().disableScope(SCOPE, TICKET));
   }
 
-  Problem cancellationOfAnEarlierRevision() {
+  Problem cancelWithStaleRevision() {
     return refused(operator().cancel(jobFilter(SCOPE, enqueue()).withRevision(99), TICKET));
   }
 
-  Problem cancellationOfLockedWork() throws SQLException {
+  Problem cancelLockedJob() throws SQLException {
     UUID work = enqueue();
     try (Connection competitor = database.superuser().getConnection();
         var statement = competitor.createStatement()) {
@@ -251,7 +251,7 @@ final class ProblemFixture implements AutoCloseable {
     }
   }
 
-  Problem releaseOfReadyWork() {
+  Problem releaseReadyJob() {
     return refused(operator().releaseAfterRotation(jobFilter(SCOPE, enqueue()), TICKET));
   }
 

@@ -24,7 +24,7 @@ class CommandsTest {
           "clean", "compile", "generate-sources", "test", "package", "verify", "install", "deploy");
 
   /** Properties defined by Maven, its plugins or the tutorial's project. */
-  private static final Set<String> USUAL_PROPERTIES =
+  private static final Set<String> STANDARD_PROPERTIES =
       Set.of("skipTests", "test", "surefire.failIfNoSpecifiedTests", "exec.mainClass", "exec.args");
 
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)(?:#([^)]*))?\\)");
@@ -97,7 +97,7 @@ class CommandsTest {
     String name = property.replaceAll("=.*", "");
     if (name.equals("test")) {
       assertThat(sources).as(command).contains("class " + property.substring("test=".length()));
-    } else if (!USUAL_PROPERTIES.contains(name)) {
+    } else if (!STANDARD_PROPERTIES.contains(name)) {
       assertThat(poms + sources).as(command).contains(name);
     }
   }

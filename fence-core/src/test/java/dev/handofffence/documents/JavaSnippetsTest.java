@@ -39,7 +39,11 @@ class JavaSnippetsTest {
       assertThat(asStatements)
           .as(
               () ->
-                  page + ": no members of a class: " + asMembers + ", nor statements:\n" + fragment)
+                  page
+                      + ": does not compile as class members: "
+                      + asMembers
+                      + ", or as statements:\n"
+                      + fragment)
           .isEmpty();
     }
   }

@@ -29,7 +29,7 @@ class SqlSnippetsTest {
           "\\b(durable_(owner|dispatcher|runtime|operator|retention|monitor)|deployer)\\b");
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final String mark = UUID.randomUUID().toString().substring(0, 8);
+  private final String roleSuffix = UUID.randomUUID().toString().substring(0, 8);
 
   static List<Page> pagesWithSql() {
     return Page.all().stream().filter(page -> !fragments(page).isEmpty()).toList();
@@ -69,7 +69,7 @@ class SqlSnippetsTest {
   }
 
   private String named(String sql) {
-    return ROLE.matcher(sql).replaceAll("$0_" + mark);
+    return ROLE.matcher(sql).replaceAll("$0_" + roleSuffix);
   }
 
   private static List<Block> fragments(Page page) {

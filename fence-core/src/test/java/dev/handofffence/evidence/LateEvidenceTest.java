@@ -172,7 +172,7 @@ class LateEvidenceTest {
   }
 
   @Test
-  void decisions_onlyAppendToTheHistory() {
+  void operatorCommands_onlyAppendToTheHistory() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     for (int i = 0; i < 3; i++) {
       payment.attempt(key -> WorkExit.ambiguous("timeout"));

@@ -76,14 +76,15 @@ class OutcomeOrderTest {
     assertThat(STORE.operator().conflicts()).isEmpty();
   }
 
-  private static void check(List<Step> order, ProviderSafety safety, Evidence<String> truth)
+  private static void check(
+      List<Step> order, ProviderSafety safety, Evidence<String> providerOutcome)
       throws SQLException {
     Payment payment = new Payment(STORE, safety, RUNTIME, DISPATCHER);
-    payment.reconciler = (work, token) -> truth;
+    payment.reconciler = (work, token) -> providerOutcome;
     Runnable respond = payment.freeze(Payment.pending("pi_1"));
     for (Step step : order) {
       switch (step) {
-        case WEBHOOK -> deliver(payment, truth);
+        case WEBHOOK -> deliver(payment, providerOutcome);
         case REPORT -> respond.run();
         case LEASE_LOSS -> payment.loseLease();
         case CANCEL -> payment.cancel();
@@ -92,28 +93,29 @@ class OutcomeOrderTest {
     }
     payment.runDue();
 
-    String description = safety + " " + truth + " " + order;
+    String description = safety + " " + providerOutcome + " " + order;
     assertThat(payment.state())
         .as(description)
         .isIn(
-            truth.isApplied()
+            providerOutcome.isApplied()
                 ? List.of(WorkState.SUCCEEDED)
                 : List.of(WorkState.FAILED, WorkState.CANCELED));
-    assertThat(payment.work().result()).isEqualTo(truth.result());
+    assertThat(payment.work().result()).isEqualTo(providerOutcome.result());
     assertThat(payment.completions).containsExactly(payment.state());
     assertThat(payment.sends).hasValue(1);
   }
 
   /** Delivers a rolled-back, a real, a repeated and a stale webhook. */
-  private static void deliver(Payment payment, Evidence<String> truth) throws SQLException {
+  private static void deliver(Payment payment, Evidence<String> providerOutcome)
+      throws SQLException {
     try (Connection tx = RUNTIME.getConnection()) {
       tx.setAutoCommit(false);
       WorkQueue queue = payment.queue.in(tx);
       queue.complete(payment.contract, "order", "pi_1", Evidence.applied("rolled back"));
       tx.rollback();
-      queue.complete(payment.contract, "order", "pi_1", truth);
+      queue.complete(payment.contract, "order", "pi_1", providerOutcome);
       tx.commit();
-      assertThat(queue.complete(payment.contract, "order", "pi_1", truth))
+      assertThat(queue.complete(payment.contract, "order", "pi_1", providerOutcome))
           .isEqualTo(OutcomeStatus.DUPLICATE);
       queue.complete(payment.contract, "order", "pi_0", Evidence.rejected("stale"));
       tx.commit();

@@ -124,7 +124,7 @@ final class Payment {
     }
   }
 
-  /** Passes the pending timeout or the reconciliation delay. */
+  /** Expires the pending timeout or the reconciliation delay. */
   void timeOut() {
     if (state() == WorkState.PENDING || state() == WorkState.SUSPENDED) {
       store.change(

@@ -188,10 +188,11 @@ class PendingOutcomeTest {
     assertThat(job.details().effect()).isEqualTo(Effect.YES);
   }
 
-  private static void assertDetails(Payment job, WorkStatus status, Effect effect, String why) {
+  private static void assertDetails(
+      Payment job, WorkStatus status, Effect effect, String explanation) {
     WorkDetails details = job.details();
     assertThat(details.work().status()).isEqualTo(status);
     assertThat(details.effect()).isEqualTo(effect);
-    assertThat(Explanation.of(details.work(), Optional.empty()).text()).contains(why);
+    assertThat(Explanation.of(details.work(), Optional.empty()).text()).contains(explanation);
   }
 }

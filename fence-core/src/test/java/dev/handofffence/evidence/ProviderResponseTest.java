@@ -107,7 +107,7 @@ class ProviderResponseTest {
 
   @ParameterizedTest
   @MethodSource("contradictions")
-  void exitThatContradictsTheSend_isNotBelieved(
+  void exitThatContradictsTheSend_isNotTrusted(
       WorkExit<String> observed, WorkExit<String> returned, WorkState expected) {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
     payment.run(

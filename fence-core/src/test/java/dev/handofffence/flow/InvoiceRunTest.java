@@ -49,7 +49,7 @@ class InvoiceRunTest {
   }
 
   @Test
-  void twoHundredInvoices_drawFewerThanFive429s() {
+  void twoHundredInvoices_causeFewerThanFive429s() {
     var contract =
         contract().provider(Provider.named("billing").limit(Limit.rate(10, Duration.ofSeconds(1))));
     flow.enqueue(contract, 200, "a");

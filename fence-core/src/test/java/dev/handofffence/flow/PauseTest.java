@@ -98,7 +98,7 @@ class PauseTest {
   }
 
   @Test
-  void claim_takesNothingWhileAPauseIsCommitting() throws SQLException {
+  void claim_returnsNothingWhileAPauseIsCommitting() throws SQLException {
     var contract = contract();
     flow.enqueue(contract, 1, "a");
     try (CompetingTransaction pause = CompetingTransaction.open(flow.store.database)) {
@@ -109,13 +109,13 @@ class PauseTest {
   }
 
   @Test
-  void weekLongPause_usesNeitherAttemptsNorTheRetryWindow() {
+  void weekLongPause_usesNeitherAttemptsNorTheRetryBudget() {
     var contract = contract().retryPolicy(RetryPolicy.during(DAY));
     Billing billing = new Billing(flow.store);
     flow.enqueue(contract, 1, billing.scope);
     flow.run(contract, WorkExit.retryBeforeEffect("http_503"), 1);
     flow.operator.pause(FlowTarget.ofScope(billing.scope), AUDIT);
-    billing.pass(Duration.ofDays(7));
+    billing.advance(Duration.ofDays(7));
     assertThat(flow.run(contract, OK)).isEmpty();
     flow.operator.resume(FlowTarget.ofScope(billing.scope), AUDIT);
 

@@ -35,7 +35,7 @@ enum CallOutcome {
     }
   },
 
-  DECLINED {
+  DENIED {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
@@ -71,12 +71,13 @@ enum CallOutcome {
   THREW {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
-      Step giveUp =
+      Step throwing =
           t -> {
             record(t, operation);
             throw new IOException("gave up");
           };
-      assertThatThrownBy(() -> callFence(work, tx, giveUp)).isExactlyInstanceOf(IOException.class);
+      assertThatThrownBy(() -> callFence(work, tx, throwing))
+          .isExactlyInstanceOf(IOException.class);
     }
   },
 
@@ -115,7 +116,7 @@ enum CallOutcome {
     }
   },
 
-  CHANGED_THE_SCOPE_OF_THE_SESSION {
+  CHANGED_THE_SESSION_SCOPE {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       assertViolation(work, tx, operation, "SET durable.scopes = '{7}'");

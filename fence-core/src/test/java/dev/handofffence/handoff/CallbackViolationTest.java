@@ -98,7 +98,7 @@ class CallbackViolationTest extends HandoffFixture {
         "ROLLBACK",
         "ROLLBACK; BEGIN"
       })
-  void callbackThatEndsASavepointOrTheTransaction_isNeverSuccess(String sql) throws Exception {
+  void callbackThatEndsASavepointOrTheTransaction_neverSucceeds(String sql) throws Exception {
     caller.execute("SAVEPOINT callers");
 
     assertThatThrownBy(() -> callFence((tx, token) -> run(tx, sql)))
@@ -107,7 +107,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatCommitsAndForgesTheFenceState_isNeverSuccess() throws Exception {
+  void callbackThatCommitsAndForgesTheFenceState_neverSucceeds() throws Exception {
     String forgery =
         "COMMIT; BEGIN; SAVEPOINT durable_op; SAVEPOINT durable_cb;"
             + " SET LOCAL durable.handoff = 'callback'; SET LOCAL durable.scopes = '"
@@ -120,7 +120,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatForgesTheFenceStateWithoutItsLocks_isNeverSuccess() throws Exception {
+  void callbackThatForgesTheFenceStateWithoutItsLocks_neverSucceeds() throws Exception {
     String forgery =
         "ROLLBACK TO SAVEPOINT durable_op; SAVEPOINT durable_op; SAVEPOINT durable_cb;"
             + " SET LOCAL durable.handoff = 'callback'; SET LOCAL durable.scopes = '"
@@ -134,25 +134,25 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatCommits_isNeverSuccess() throws Exception {
+  void callbackThatCommits_neverSucceeds() throws Exception {
     assertThatThrownBy(() -> callFence((tx, token) -> then(tx::commit)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
-  void callbackThatRollsBack_isNeverSuccess() throws Exception {
+  void callbackThatRollsBack_neverSucceeds() throws Exception {
     assertThatThrownBy(() -> callFence((tx, token) -> then(tx::rollback)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
-  void callbackThatTurnsAutocommitOn_isNeverSuccess() throws Exception {
+  void callbackThatTurnsAutocommitOn_neverSucceeds() throws Exception {
     assertThatThrownBy(() -> callFence((tx, token) -> then(() -> tx.setAutoCommit(true))))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
-  void callbackThatClosesTheConnection_isNeverSuccess() throws Exception {
+  void callbackThatClosesTheConnection_neverSucceeds() throws Exception {
     assertThatThrownBy(() -> callFence((tx, token) -> then(tx::close)))
         .isInstanceOf(HandoffCleanupException.class);
   }
@@ -202,7 +202,7 @@ class CallbackViolationTest extends HandoffFixture {
         "RELEASE SAVEPOINT durable_op; SAVEPOINT durable_op",
         "COMMIT; BEGIN; SAVEPOINT durable_op"
       })
-  void callbackThatHidesTheOperationsSavepoint_isDetectedWhenTheTokenIsCanceled(String sql) {
+  void callbackThatShadowsTheOuterSavepoint_isDetectedWhenTheTokenIsCanceled(String sql) {
     CancellationSource source = new CancellationSource();
 
     assertThatThrownBy(
@@ -224,7 +224,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatHidesTheOperationsSavepointAndThrowsCanceled_leavesNothingToCommit()
+  void callbackThatShadowsTheOuterSavepointAndThrowsCancellation_leavesNothingToCommit()
       throws Exception {
     try (CancellationSource source = new CancellationSource()) {
       assertThatThrownBy(
@@ -244,7 +244,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatChangesTheRoleAndHidesASavepoint_leavesNothingToCommit() throws Exception {
+  void callbackThatChangesTheRoleAndShadowsASavepoint_leavesNothingToCommit() throws Exception {
     try (TestRole other = TestRole.create(database, "")) {
       database.execute("GRANT %s TO %s".formatted(other.name(), DurableDatabase.RUNTIME));
       String sql = "SAVEPOINT durable_cb; SET LOCAL ROLE " + other.name();
@@ -257,7 +257,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatExchangesTheConnection_isNeverSuccess() throws Exception {
+  void callbackThatReplacesTheConnection_neverSucceeds() throws Exception {
     Configuration configuration =
         new DefaultConfiguration()
             .set(SQLDialect.POSTGRES)
@@ -302,7 +302,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void jooqTransactionInTheCallback_isReportedBesideWhatTheCallbackThrows() {
+  void jooqTransactionInTheCallback_isReportedAsSuppressedException() {
     Configuration configuration =
         DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
 
@@ -323,7 +323,7 @@ class CallbackViolationTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThatCommitsAndThrows_keepsItsExceptionWithTheCleanupSuppressed() throws Exception {
+  void callbackThatCommitsAndThrows_rethrowsWithSuppressedCleanupFailure() throws Exception {
     IOException thrown = new IOException("after commit");
 
     assertThatThrownBy(

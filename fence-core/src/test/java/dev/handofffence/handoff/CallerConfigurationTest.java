@@ -120,7 +120,7 @@ class CallerConfigurationTest extends HandoffFixture {
 
   /** jOOQ delegates transactions and savepoints to Spring. */
   @Test
-  void jooqTransactionsOfSpring_work() throws Exception {
+  void springManagedJooqTransactions_work() throws Exception {
     try (HikariDataSource pool = pool()) {
       Configuration configuration =
           new DefaultConfiguration()
@@ -139,7 +139,7 @@ class CallerConfigurationTest extends HandoffFixture {
   /** The caller's own statements fail silently; the fence's never do. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void settingThatSwallowsErrors_swallowsNoneOfTheFence(boolean hasListener) throws Exception {
+  void settingThatSwallowsErrors_doesNotHideFenceErrors(boolean hasListener) throws Exception {
     Settings silent = new Settings().withThrowExceptions(ThrowExceptions.THROW_NONE);
     try (var connection = database.runtime().getConnection();
         CompetingTransaction competitor = CompetingTransaction.open(database)) {
@@ -194,12 +194,12 @@ class CallerConfigurationTest extends HandoffFixture {
   private record SpringTransactions(DataSourceTransactionManager manager)
       implements TransactionProvider {
 
-    private record Begun(TransactionStatus status) implements Transaction {}
+    private record ActiveTransaction(TransactionStatus status) implements Transaction {}
 
     @Override
     public void begin(TransactionContext context) {
       context.transaction(
-          new Begun(
+          new ActiveTransaction(
               manager.getTransaction(
                   new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NESTED))));
     }
@@ -215,7 +215,7 @@ class CallerConfigurationTest extends HandoffFixture {
     }
 
     private static TransactionStatus status(TransactionContext context) {
-      return ((Begun) Objects.requireNonNull(context.transaction())).status();
+      return ((ActiveTransaction) Objects.requireNonNull(context.transaction())).status();
     }
   }
 

@@ -39,7 +39,7 @@ class CancellationPointsTest extends HandoffFixture {
 
   private CancellationSource source;
 
-  /** The locks on which the entry can block. */
+  /** The locks on which the fence can block before the callback. */
   enum Lock {
     EPOCH,
     SCOPE,
@@ -97,11 +97,11 @@ class CancellationPointsTest extends HandoffFixture {
       useProxy(proxy);
       mark(caller.connection(), "early");
       competitor.hold(work, Set.of(Row.WORK));
-      WireFault entry = proxy.hold(before("SAVEPOINT durable_op"));
+      WireFault lockQuery = proxy.hold(before("SAVEPOINT durable_op"));
       var call = Background.start(() -> callFenceExpectingNoCallback(source.token()));
-      entry.awaitReached();
+      lockQuery.awaitReached();
       source.cancel();
-      entry.release();
+      lockQuery.release();
       assertCanceled(call::result);
       competitor.commit();
       assertOnlyMarkerCommits("early");
@@ -171,12 +171,12 @@ class CancellationPointsTest extends HandoffFixture {
   void cancelAfterTheDecision_changesNothing() throws Exception {
     try (WireProxy proxy = database.proxy()) {
       useProxy(proxy);
-      WireFault settlement = proxy.hold(before("SAVEPOINT durable_check"));
+      WireFault finalChecks = proxy.hold(before("SAVEPOINT durable_check"));
       var call =
           Background.start(() -> callFence((tx, t) -> record(tx, "decided"), source.token()));
-      settlement.awaitReached();
+      finalChecks.awaitReached();
       source.cancel();
-      settlement.release();
+      finalChecks.release();
       assertThat(call.result().orElseThrow().handoffPrepared()).isTrue();
       caller.commit();
       assertThat(application.isRecorded("decided")).isTrue();
@@ -205,12 +205,12 @@ class CancellationPointsTest extends HandoffFixture {
     int canceled = 0;
     for (int round = 0; round < 200; round++) {
       String operation = "round " + round;
-      CancellationSource once = new CancellationSource();
-      AtomicBoolean over = new AtomicBoolean();
+      CancellationSource roundSource = new CancellationSource();
+      AtomicBoolean callFinished = new AtomicBoolean();
       // Ensures that some calls finish before cancellation, even on a slow machine.
       long delay = round % 10 == 0 ? TimeUnit.HOURS.toNanos(1) : random.nextInt(10_000_000);
-      var canceler = Background.start(() -> cancelAfter(once, delay, over));
-      boolean prepared = isPrepared(operation, random.nextInt(40), once);
+      var canceler = Background.start(() -> cancelAfter(roundSource, delay, callFinished));
+      boolean prepared = isPrepared(operation, random.nextInt(40), roundSource);
       for (int later = 0; later < 3; later++) {
         assertThat(
                 caller.queryValue(
@@ -218,7 +218,7 @@ class CancellationPointsTest extends HandoffFixture {
             .as("seed %s, %s", seed, operation)
             .isEqualTo(prepared ? "1" : "0");
       }
-      over.set(true);
+      callFinished.set(true);
       canceler.result();
       caller.commit();
       canceled += prepared ? 0 : 1;
@@ -227,10 +227,11 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /** The callback's duration is similar to the cancellation delay, so that they race. */
-  private boolean isPrepared(String operation, int millis, CancellationSource once)
+  private boolean isPrepared(String operation, int millis, CancellationSource roundSource)
       throws Exception {
     try {
-      return callFence((tx, token) -> record(tx, operation) && sleepOnServer(millis), once.token())
+      return callFence(
+              (tx, token) -> record(tx, operation) && sleepOnServer(millis), roundSource.token())
           .orElseThrow()
           .handoffPrepared();
     } catch (CancellationException e) {
@@ -244,9 +245,10 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /** Cancels after the delay or when the call finishes, whichever is first. */
-  private static boolean cancelAfter(CancellationSource source, long nanos, AtomicBoolean over) {
+  private static boolean cancelAfter(
+      CancellationSource source, long nanos, AtomicBoolean callFinished) {
     long end = System.nanoTime() + nanos;
-    while (System.nanoTime() - end < 0 && !over.get()) {
+    while (System.nanoTime() - end < 0 && !callFinished.get()) {
       Thread.onSpinWait();
     }
     source.cancel();

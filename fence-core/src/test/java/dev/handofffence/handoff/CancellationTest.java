@@ -42,7 +42,7 @@ class CancellationTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void tokenCanceledWhileWaitingForARow_endsTheWaitAndLeavesNothing(Row row) throws Exception {
+  void tokenCanceledWhileWaitingForARow_abortsTheWaitAndRollsBack(Row row) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.hold(work, Set.of(row));
       assertCancelEndsTheWait(competitor, (tx, token) -> true);
@@ -51,7 +51,7 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledWhileWaitingForTheEpoch_endsTheWaitAndLeavesNothing() throws Exception {
+  void tokenCanceledWhileWaitingForTheEpoch_abortsTheWaitAndRollsBack() throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.holdEpoch();
       assertCancelEndsTheWait(competitor, (tx, token) -> true);
@@ -60,7 +60,7 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledWhileTheCallbackWaits_endsTheWaitAndLeavesNothing() throws Exception {
+  void tokenCanceledWhileTheCallbackWaits_abortsTheWaitAndRollsBack() throws Exception {
     application.authorize("waits");
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.execute("SELECT 1 FROM app.authority WHERE operation = 'waits' FOR UPDATE");
@@ -71,7 +71,7 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledRightAfterTheEntry_isSeenBeforeTheDecision() throws Exception {
+  void tokenCanceledAfterTheLockQuery_isSeenBeforeTheDecision() throws Exception {
     CancellationSource source = new CancellationSource();
     Connection watched = cancelingAfterRoundTrip(1, source);
 
@@ -83,7 +83,7 @@ class CancellationTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledRightAfterTheEntry_winsOverARefusal() throws Exception {
+  void tokenCanceledAfterTheLockQuery_winsOverARefusal() throws Exception {
     CancellationSource source = new CancellationSource();
     Connection watched = cancelingAfterRoundTrip(1, source);
     work.update(Row.DISPATCH, "lease_generation = 2");
@@ -94,14 +94,14 @@ class CancellationTest extends HandoffFixture {
     assertNothingLocked();
   }
 
-  private Connection cancelingAfterRoundTrip(int trip, CancellationSource source) {
-    AtomicInteger trips = new AtomicInteger();
+  private Connection cancelingAfterRoundTrip(int roundTrip, CancellationSource source) {
+    AtomicInteger roundTrips = new AtomicInteger();
     return intercepting(
         Connection.class,
         caller.connection(),
         "prepareStatement",
         statement ->
-            trips.incrementAndGet() == trip
+            roundTrips.incrementAndGet() == roundTrip
                 ? intercepting(
                     PreparedStatement.class,
                     requireNonNull((PreparedStatement) statement),
@@ -129,8 +129,7 @@ class CancellationTest extends HandoffFixture {
 
   /** On a virtual thread the driver would close the socket otherwise. */
   @Test
-  void interruptedThread_sendsTheFencesStatementsUninterruptedAndStaysInterrupted()
-      throws Exception {
+  void interruptedThread_hasItsFlagClearedDuringSqlAndRestored() throws Exception {
     List<Boolean> interrupted = new ArrayList<>();
     Connection watched =
         intercepting(

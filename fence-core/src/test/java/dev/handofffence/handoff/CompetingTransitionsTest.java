@@ -37,7 +37,7 @@ class CompetingTransitionsTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void transitionBefore_isARefusal(Transition transition) throws Exception {
+  void committedTransition_causesARefusal(Transition transition) throws Exception {
     try (CallerSession competitor = transition.session(database)) {
       transition.perform(competitor, work);
       competitor.commit();
@@ -64,7 +64,7 @@ class CompetingTransitionsTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void transitionThatRollsBack_letsTheHandoffThrough(Transition transition) throws Exception {
+  void transitionThatRollsBack_allowsTheHandoff(Transition transition) throws Exception {
     try (CallerSession competitor = transition.session(database)) {
       transition.perform(competitor, work);
       var second =
@@ -78,7 +78,7 @@ class CompetingTransitionsTest extends HandoffFixture {
 
   /** A handoff's own locks must not make it lose its lease. */
   @Test
-  void renewal_passesWhileAHandoffIsOpen() throws Exception {
+  void renewal_succeedsWhileAHandoffIsOpen() throws Exception {
     assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();
     try (CallerSession worker = CallerSession.open(database)) {
       worker.execute("SET LOCAL lock_timeout = '1s'");

@@ -41,7 +41,7 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   @Test
-  void jvmClockHoursAhead_doesNotEndALease() throws Exception {
+  void jvmClockHoursAhead_doesNotExpireALease() throws Exception {
     clock.advance(Duration.ofHours(-7));
     work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
     deadlineIn("1 hour");
@@ -50,7 +50,7 @@ class DatabaseTimeTest extends HandoffFixture {
   }
 
   @Test
-  void jvmClockHoursBehind_doesNotProlongALease() throws Exception {
+  void jvmClockHoursBehind_doesNotExtendALease() throws Exception {
     clock.advance(Duration.ofHours(14));
     work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp() + interval '1 hour'");
     assertThat(callFenceAndAdvanceClock(LEASE)).isEqualTo(refusal(Problem.LEASE_EXPIRED));

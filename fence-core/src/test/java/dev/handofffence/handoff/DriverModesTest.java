@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DriverModesTest extends HandoffFixture {
 
   /** Exceeds the driver's default prepare threshold. */
-  private static final int WARM = 7;
+  private static final int WARM_UP_CALLS = 7;
 
   @ParameterizedTest
   @ValueSource(
@@ -59,7 +59,7 @@ class DriverModesTest extends HandoffFixture {
       session.execute("SET lock_timeout = '3s'");
       session.commit();
       assertEveryOutcome(session, options + " cold ");
-      for (int call = 0; call < WARM; call++) {
+      for (int call = 0; call < WARM_UP_CALLS; call++) {
         work.handOff(session.connection(), (tx, token) -> true, CancellationToken.none());
         session.commit();
       }
@@ -88,12 +88,12 @@ class DriverModesTest extends HandoffFixture {
   private void assertEveryOutcome(CallerSession session, String prefix) throws Exception {
     for (CallOutcome outcome : CallOutcome.values()) {
       if (outcome != CallOutcome.SWALLOWED_AN_ERROR || !prefix.contains("autosave=always")) {
-        assertEnds(session, outcome, prefix + outcome);
+        assertOutcome(session, outcome, prefix + outcome);
       }
     }
   }
 
-  private void assertEnds(CallerSession session, CallOutcome outcome, String operation)
+  private void assertOutcome(CallerSession session, CallOutcome outcome, String operation)
       throws Exception {
     mark(session.connection(), operation);
     outcome.produce(database, RunningJob.create(database), session.connection(), operation);

@@ -31,7 +31,7 @@ class EpochRotationTest extends HandoffFixture {
       "UPDATE durable.store SET active_epoch = gen_random_uuid()";
 
   @AfterEach
-  void reactivateTheEpochOfTheTests() throws Exception {
+  void restoreEpoch() throws Exception {
     caller.commit();
     database.execute("UPDATE durable.store SET active_epoch = '" + epoch() + "'");
   }
@@ -53,7 +53,7 @@ class EpochRotationTest extends HandoffFixture {
   /** The store is read after the lock is acquired, so the call sees the rotation. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callDuringARotation_waitsForItsEnd(boolean commits) throws Exception {
+  void callDuringARotation_waitsForItToFinish(boolean commits) throws Exception {
     int backend = caller.backend();
     try (CompetingTransaction rotation = CompetingTransaction.open(database)) {
       rotation.execute(ACTIVATE_ANOTHER);
@@ -66,7 +66,7 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   @Test
-  void nothingOfTheOldEpoch_commitsAfterTheRotation() throws Exception {
+  void oldEpoch_cannotCommitAfterTheRotation() throws Exception {
     database.execute("TRUNCATE app.ledger");
     List<Background<Integer>> workers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {

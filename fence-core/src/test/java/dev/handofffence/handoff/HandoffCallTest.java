@@ -65,7 +65,7 @@ class HandoffCallTest extends HandoffFixture {
   }
 
   @Test
-  void sequentialCalls_work_andTheConditionalLedgerWriteMakesTheSecondFalse() throws Exception {
+  void secondSequentialCall_isDeniedByTheLedger() throws Exception {
     application.authorize("twice");
     work.run(
         fence -> {
@@ -88,7 +88,7 @@ class HandoffCallTest extends HandoffFixture {
   }
 
   @Test
-  void reentrantCall_throwsBeforeASecondCallback_andTheFenceWorksAfterwards() throws Exception {
+  void reentrantCall_throwsAndLeavesTheFenceUsable() throws Exception {
     AtomicInteger callbacks = new AtomicInteger();
     work.run(
         fence -> {
@@ -109,7 +109,7 @@ class HandoffCallTest extends HandoffFixture {
   }
 
   @Test
-  void overlappingCall_throwsBeforeASecondCallback_andTheFenceWorksAfterwards() throws Exception {
+  void overlappingCall_throwsAndLeavesTheFenceUsable() throws Exception {
     CountDownLatch inCallback = new CountDownLatch(1);
     CountDownLatch resume = new CountDownLatch(1);
     AtomicInteger callbacks = new AtomicInteger();

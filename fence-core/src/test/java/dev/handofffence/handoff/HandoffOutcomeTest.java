@@ -38,7 +38,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
     assertThat(outcomeOf(result.orElseThrow())).isEqualTo(TransactionOutcome.IN_PROGRESS);
     assertAllLocked();
-    assertSettled();
+    assertSessionRestored();
     assertThat(application.isRecorded("true")).isFalse();
     caller.commit();
     assertThat(application.isRecorded("true")).isTrue();
@@ -68,7 +68,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void callbackFalse_removesItsWritesAndKeepsTheLocks() throws Exception {
+  void callbackFalse_rollsBackItsWritesAndKeepsTheLocks() throws Exception {
     mark(caller.connection(), "false");
     HandoffResult result =
         callFence((tx, token) -> record(tx, "false") && refuseAuthority()).orElseThrow();
@@ -79,7 +79,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void refusalBeforeTheCallback_leavesNothingOfTheCall() throws Exception {
+  void refusalBeforeTheCallback_rollsBackTheWholeCall() throws Exception {
     mark(caller.connection(), "refused");
     work.update(Row.DISPATCH, "lease_generation = 2");
 
@@ -90,7 +90,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void refusalAfterTheCallback_removesItsWritesAndKeepsTheLocks() throws Exception {
+  void refusalAfterTheCallback_rollsBackItsWritesAndKeepsTheLocks() throws Exception {
     mark(caller.connection(), "late");
     OperationResult<HandoffResult> result =
         callFence(
@@ -116,8 +116,7 @@ class HandoffOutcomeTest extends HandoffFixture {
 
   @ParameterizedTest
   @MethodSource("throwables")
-  void callbackThrows_removesItsWritesKeepsTheLocksAndThrowsTheSame(Throwable thrown)
-      throws Exception {
+  void callbackThrows_rollsBackKeepsTheLocksAndRethrows(Throwable thrown) throws Exception {
     String operation = thrown.getClass().getSimpleName();
     mark(caller.connection(), operation);
 
@@ -140,7 +139,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void callbackSwallowsAnSqlError_isAViolationAndNeverSuccess() throws Exception {
+  void callbackSwallowsAnSqlError_isAViolation() throws Exception {
     mark(caller.connection(), "swallowed");
 
     Throwable thrown =
@@ -162,7 +161,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void tokenCanceledByTheCallback_removesEverythingOfTheCall() throws Exception {
+  void tokenCanceledByTheCallback_rollsBackTheWholeCall() throws Exception {
     mark(caller.connection(), "canceled");
     CancellationSource source = new CancellationSource();
 
@@ -181,7 +180,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   }
 
   @Test
-  void callbackThrowsAfterCancellation_isSuppressedOnTheCancellation() throws Exception {
+  void callbackThrowsAfterCancellation_isAddedAsSuppressedException() throws Exception {
     mark(caller.connection(), "cancelled, thrown");
     CancellationSource source = new CancellationSource();
     IOException thrown = new IOException("gave up");
@@ -210,20 +209,20 @@ class HandoffOutcomeTest extends HandoffFixture {
 
     assertThat(result.handoffPrepared()).isTrue();
     assertAllLocked();
-    assertSettled();
+    assertSessionRestored();
     caller.commit();
     assertThat(application.isRecorded("decided")).isTrue();
   }
 
   /** Also commits the caller's transaction. */
   private void assertOnlyMarkerCommits(String operation) throws SQLException {
-    assertSettled();
+    assertSessionRestored();
     caller.commit();
     assertThat(application.isRecorded(operation)).isFalse();
     assertThat(application.isMarked(operation)).isTrue();
   }
 
-  private void assertSettled() throws SQLException {
+  private void assertSessionRestored() throws SQLException {
     assertThat(caller.scopes()).isEmpty();
     assertThat(caller.queryValue("SELECT coalesce(current_setting('durable.handoff', true), '')"))
         .isEmpty();

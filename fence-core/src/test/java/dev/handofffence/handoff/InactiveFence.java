@@ -19,12 +19,12 @@ public final class InactiveFence {
   private InactiveFence() {}
 
   public static void assertInactive(HandoffFence fence) {
-    OperationResult<HandoffResult> dead = OperationResult.failure(Problem.NO_LIVE_INVOCATION);
-    assertThat(fence.execute(untouchable(Connection.class), (tx, t) -> fail(), none()))
-        .isEqualTo(dead);
+    OperationResult<HandoffResult> inactive = OperationResult.failure(Problem.NO_LIVE_INVOCATION);
+    assertThat(fence.execute(failOnAnyCall(Connection.class), (tx, t) -> fail(), none()))
+        .isEqualTo(inactive);
     DefaultConfiguration configuration = new DefaultConfiguration();
-    configuration.set(SQLDialect.POSTGRES).set(untouchable(ConnectionProvider.class));
-    assertThat(fence.execute(configuration, (tx, t) -> fail(), none())).isEqualTo(dead);
+    configuration.set(SQLDialect.POSTGRES).set(failOnAnyCall(ConnectionProvider.class));
+    assertThat(fence.execute(configuration, (tx, t) -> fail(), none())).isEqualTo(inactive);
   }
 
   private static CancellationToken none() {
@@ -35,13 +35,13 @@ public final class InactiveFence {
     throw new AssertionError("The callback must not run");
   }
 
-  private static <T> T untouchable(Class<T> type) {
+  private static <T> T failOnAnyCall(Class<T> type) {
     Object proxy =
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, method, arguments) -> {
-              throw new AssertionError("A dead fence called " + method.getName());
+              throw new AssertionError("An inactive fence called " + method.getName());
             });
     return type.cast(proxy);
   }

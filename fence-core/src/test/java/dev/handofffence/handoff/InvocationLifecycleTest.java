@@ -94,7 +94,7 @@ class InvocationLifecycleTest extends HandoffFixture {
    * checks only its own job.
    */
   @Test
-  void fenceLentToAHelperThreadOfAnotherInvocation_worksForItsOwnWork() throws Exception {
+  void fenceLentToAHelperThreadOfAnotherInvocation_validatesOnlyItsOwnJob() throws Exception {
     FutureTask<HandoffResult> call =
         new FutureTask<>(
             () -> Background.start(() -> callFence((tx, token) -> true)).result().orElseThrow());

@@ -54,7 +54,7 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @Test
-  void killedWhileTheEntryWaits_isTheOriginalError() throws Exception {
+  void killedDuringALockWait_throwsTheOriginalError() throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.hold(work, Set.of(Row.WORK));
       var call = Background.start(this::callFenceExpectingNoCallback);
@@ -66,7 +66,7 @@ class KilledBackendTest extends HandoffFixture {
 
   /** The failure is first observed after the callback returns. */
   @Test
-  void killedDuringTheCallback_isACleanupExceptionAndNeverSuccess() {
+  void killedDuringTheCallback_throwsCleanupException() {
     assertThatThrownBy(
             () ->
                 callFence(
@@ -80,7 +80,7 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @Test
-  void killedUnderAStatementOfTheCallback_isTheCallbacksException() {
+  void killedDuringCallbackSql_rethrowsTheCallbackException() {
     Throwable thrown =
         catchThrowable(
             () ->
@@ -94,23 +94,23 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @Test
-  void killedBeforeTheCallbackThrows_keepsItsExceptionWithTheCleanupSuppressed() {
-    IOException gaveUp = new IOException("gave up");
+  void killedBeforeTheCallbackThrows_rethrowsWithSuppressedCleanupFailure() {
+    IOException callbackFailure = new IOException("gave up");
     assertThatThrownBy(
             () ->
                 callFence(
                     (tx, token) -> {
                       kill();
-                      throw gaveUp;
+                      throw callbackFailure;
                     }))
-        .isSameAs(gaveUp)
+        .isSameAs(callbackFailure)
         .satisfies(
             e -> assertThat(e.getSuppressed()[0]).isInstanceOf(HandoffCleanupException.class));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void killedDuringTheCleanup_isACleanupException(boolean returnValue) throws Exception {
+  void killedDuringTheCleanup_throwsCleanupException(boolean returnValue) throws Exception {
     try (WireFault cleanup =
         proxy.hold(before(returnValue ? RELEASE_CALLBACK : "ROLLBACK TO SAVEPOINT durable_cb"))) {
       var call =
@@ -123,7 +123,7 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @Test
-  void cleanupResponseLost_isACleanupException() {
+  void cleanupResponseLost_throwsCleanupException() {
     proxy.cut(after(RELEASE_OPERATION));
     assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "lost")))
         .isExactlyInstanceOf(HandoffCleanupException.class);
@@ -132,7 +132,7 @@ class KilledBackendTest extends HandoffFixture {
   /** The cleanup timeout is five seconds regardless of the application's settings. */
   @Test
   @Tag("slow")
-  void serverUnresponsiveDuringTheLastChecks_isACleanupExceptionAfterFiveSeconds()
+  void serverUnresponsiveDuringTheFinalChecks_throwsCleanupExceptionAfterFiveSeconds()
       throws Exception {
     long start = System.nanoTime();
     assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> record(tx, "silent")));
@@ -141,7 +141,7 @@ class KilledBackendTest extends HandoffFixture {
 
   @Test
   @Tag("slow")
-  void serverUnresponsiveWhileTheCallbacksWritesAreUndone_isACleanupException() throws Exception {
+  void serverUnresponsiveDuringCallbackRollback_throwsCleanupException() throws Exception {
     assertTimesOut(after(RELEASE_OPERATION), () -> callFence((tx, token) -> !record(tx, "silent")));
   }
 
@@ -149,7 +149,7 @@ class KilledBackendTest extends HandoffFixture {
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "INSERT INTO app.ledger"})
   @Tag("slow")
-  void serverUnresponsiveWhenTheTokenIsCanceled_isACleanupException(String statement)
+  void serverUnresponsiveWhenTheTokenIsCanceled_throwsCleanupException(String statement)
       throws Exception {
     CancellationSource source = new CancellationSource();
     try (WireFault silence = proxy.hold(before(sql -> sql.contains(statement)))) {
@@ -175,7 +175,7 @@ class KilledBackendTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"SAVEPOINT durable_op", "SAVEPOINT durable_cb"})
-  void connectionCutDuringTheEntry_isTheOriginalError(String statement) {
+  void connectionLostDuringTheLockQuery_throwsTheOriginalError(String statement) {
     proxy.cut(before(statement));
     assertConnectionLost(catchThrowable(this::callFenceExpectingNoCallback));
   }
@@ -194,7 +194,7 @@ class KilledBackendTest extends HandoffFixture {
   }
 
   @AfterEach
-  void assertNothingIsLeft() {
+  void assertNothingPersisted() {
     kill();
     assertNothingLocked();
     assertThat(database.queryValue("SELECT count(*) FROM app.ledger")).isEqualTo("0");

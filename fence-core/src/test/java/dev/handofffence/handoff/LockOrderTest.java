@@ -78,7 +78,7 @@ class LockOrderTest extends HandoffFixture {
       if (cause.stage() == RefusalCause.Stage.STORE) {
         competitor.holdScope(work);
       }
-      competitor.hold(work, behind(cause.stage()));
+      competitor.hold(work, rowsAfter(cause.stage()));
       cause.apply(database, work);
 
       // A lock wait would fail with SQLSTATE 55P03.
@@ -91,7 +91,7 @@ class LockOrderTest extends HandoffFixture {
   }
 
   @Test
-  void openHandoff_letsTheLeaseBeRenewedAndForeignKeysBeChecked() throws Exception {
+  void openHandoff_allowsRenewalAndForeignKeyChecks() throws Exception {
     callFence((tx, token) -> true);
 
     String key = work.key();
@@ -111,12 +111,12 @@ class LockOrderTest extends HandoffFixture {
     assertThat(locks.mayLock("durable.dispatch", key, "FOR UPDATE")).isFalse();
   }
 
-  private static Set<Row> behind(RefusalCause.Stage stage) {
+  private static Set<Row> rowsAfter(RefusalCause.Stage stage) {
     return switch (stage) {
       case STORE, SCOPE -> EnumSet.allOf(Row.class);
       case WORK -> EnumSet.of(Row.DISPATCH, Row.PERMIT);
       case DISPATCH -> EnumSet.of(Row.PERMIT);
-      case PERMIT, TIMES -> EnumSet.noneOf(Row.class);
+      case PERMIT, EXPIRY -> EnumSet.noneOf(Row.class);
     };
   }
 

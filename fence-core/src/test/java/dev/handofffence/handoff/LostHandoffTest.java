@@ -54,7 +54,7 @@ class LostHandoffTest {
   }
 
   @Test
-  void lostHandoff_isNeverCommitted_andACommittedOneAlwaysIs() throws Exception {
+  void requireCommitted_distinguishesLostFromCommittedHandoffs() throws Exception {
     int reusedIds = 0;
     flushOnlyAtCommit();
     WorkQueue queue = WorkQueue.of(database.runtime());
@@ -63,8 +63,8 @@ class LostHandoffTest {
       jobs.add(RunningJob.create(database, queue));
     }
     for (int crash = 0; crash < CRASHES; crash++) {
-      List<Prepared> committed = handOff(take(jobs), true);
-      List<Prepared> lost = handOff(take(jobs), false);
+      List<Prepared> committed = handOff(nextBatch(jobs), true);
+      List<Prepared> lost = handOff(nextBatch(jobs), false);
       server.restart();
       commitUnrelated(4 * HANDOFFS);
 
@@ -75,14 +75,14 @@ class LostHandoffTest {
         reusedIds += status(handoff).equals("committed") ? 1 : 0;
       }
     }
-    assertThat(reusedIds).as("lost ids with which strangers committed").isPositive();
+    assertThat(reusedIds).as("lost transaction IDs reused by unrelated commits").isPositive();
   }
 
-  private static List<RunningJob> take(List<RunningJob> jobs) {
+  private static List<RunningJob> nextBatch(List<RunningJob> jobs) {
     List<RunningJob> next = jobs.subList(0, HANDOFFS);
-    List<RunningJob> taken = List.copyOf(next);
+    List<RunningJob> batch = List.copyOf(next);
     next.clear();
-    return taken;
+    return batch;
   }
 
   /** By default, the WAL writer flushes every 200 ms. */

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class NoLeakTest extends HandoffFixture {
 
   enum Failing {
-    ENTRY_TIMES_OUT(DataAccessException.class) {
+    LOCK_QUERY_TIMES_OUT(DataAccessException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
         test.caller.execute("SET lock_timeout = '5ms'");
@@ -100,7 +100,7 @@ class NoLeakTest extends HandoffFixture {
         test.callFence((tx, token) -> execute(tx, "RELEASE SAVEPOINT durable_op"));
       }
     },
-    CLEANUP_OF_A_THROW_FAILS(IOException.class) {
+    CLEANUP_AFTER_EXCEPTION_FAILS(IOException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
         test.callFence(

@@ -47,12 +47,12 @@ enum RefusalCause {
   PERMIT_UNRESOLVED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("unresolved")),
   CANCELLATION_REQUESTED(
       Problem.CANCELLATION_REQUESTED,
-      Stage.TIMES,
+      Stage.EXPIRY,
       dispatch("cancel_requested_at = clock_timestamp()")),
   LEASE_EXPIRED(
-      Problem.LEASE_EXPIRED, Stage.TIMES, dispatch("lease_expires_at = clock_timestamp()")),
+      Problem.LEASE_EXPIRED, Stage.EXPIRY, dispatch("lease_expires_at = clock_timestamp()")),
   DEADLINE_PASSED(
-      Problem.DEADLINE_PASSED, Stage.TIMES, dispatch("deadline_at = clock_timestamp()"));
+      Problem.DEADLINE_PASSED, Stage.EXPIRY, dispatch("deadline_at = clock_timestamp()"));
 
   /** The step that detects the cause. Later rows are not locked. */
   enum Stage {
@@ -61,7 +61,7 @@ enum RefusalCause {
     WORK,
     DISPATCH,
     PERMIT,
-    TIMES
+    EXPIRY
   }
 
   private final Problem problem;

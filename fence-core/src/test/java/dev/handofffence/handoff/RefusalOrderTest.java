@@ -43,7 +43,7 @@ class RefusalOrderTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void cause_winsOverEveryLaterOne(RefusalCause first) throws Exception {
+  void cause_takesPrecedenceOverLaterCauses(RefusalCause first) throws Exception {
     EnumSet<RefusalCause> later = EnumSet.range(first, RefusalCause.DEADLINE_PASSED);
     later.remove(first);
     for (RefusalCause second : later) {
@@ -53,8 +53,7 @@ class RefusalOrderTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void rowThatMayBeSeenButNotLocked_isAnInconsistentSchemaAndNotAnAbsentRow(Row row)
-      throws Exception {
+  void visibleRowThatCannotBeLocked_isReportedAsInconsistentSchema(Row row) throws Exception {
     try (DurableDatabase damaged = DurableDatabase.create()) {
       RunningJob hidden = RunningJob.create(damaged);
       damaged.execute(
@@ -74,10 +73,10 @@ class RefusalOrderTest extends HandoffFixture {
   }
 
   private void assertFirstWins(RefusalCause first, RefusalCause later) throws Exception {
-    RunningJob wrongTwice = RunningJob.create(database);
-    later.apply(database, wrongTwice);
-    first.apply(database, wrongTwice);
-    work = wrongTwice;
+    RunningJob jobWithBothCauses = RunningJob.create(database);
+    later.apply(database, jobWithBothCauses);
+    first.apply(database, jobWithBothCauses);
+    work = jobWithBothCauses;
 
     assertThat(callFenceExpectingNoCallback())
         .as("%s and %s", first, later)

@@ -33,7 +33,7 @@ class SavepointsTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void callersSavepointOfTheFencesName_survivesEveryOutcome(CallOutcome outcome) throws Exception {
+  void callerSavepointWithTheSameName_survivesEveryOutcome(CallOutcome outcome) throws Exception {
     assertCallersSavepointSurvives(outcome, "durable_op");
   }
 
@@ -60,7 +60,7 @@ class SavepointsTest extends HandoffFixture {
   }
 
   @Test
-  void savepointsOfTheCallback_areItsOwn() throws Exception {
+  void callback_canUseItsOwnSavepoints() throws Exception {
     callFence(
         (tx, token) -> {
           record(tx, "kept by the callback");
@@ -94,7 +94,7 @@ class SavepointsTest extends HandoffFixture {
   }
 
   @Test
-  void jooqNestedTransactionAroundTheFence_takesTheHandoffWithIt() throws Exception {
+  void jooqNestedTransactionAroundTheFence_rollsBackTheHandoff() throws Exception {
     jooq()
         .transaction(
             outer -> {
@@ -138,7 +138,7 @@ class SavepointsTest extends HandoffFixture {
   }
 
   @Test
-  void springNestedTransactionAroundTheFence_takesTheHandoffWithIt() {
+  void springNestedTransactionAroundTheFence_rollsBackTheHandoff() {
     Spring spring = new Spring();
     spring.required.executeWithoutResult(
         status -> {

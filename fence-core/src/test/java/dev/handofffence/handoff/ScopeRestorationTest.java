@@ -28,7 +28,7 @@ class ScopeRestorationTest extends HandoffFixture {
     NONE("SELECT 1", "", ""),
     EMPTY("SET LOCAL durable.scopes = ''", "", ""),
     OTHER("SET LOCAL durable.scopes = '{1,2}'", "{1,2}", ""),
-    OTHER_OF_THE_SESSION("SET durable.scopes = '{1,2}'", "{1,2}", "{1,2}");
+    OTHER_AT_SESSION_LEVEL("SET durable.scopes = '{1,2}'", "{1,2}", "{1,2}");
 
     private final String sql;
     private final String scope;
@@ -41,13 +41,13 @@ class ScopeRestorationTest extends HandoffFixture {
     }
   }
 
-  static Stream<Arguments> priorsAndEndings() {
+  static Stream<Arguments> priorScopesAndOutcomes() {
     return Stream.of(Prior.values())
         .flatMap(prior -> Stream.of(CallOutcome.values()).map(end -> Arguments.of(prior, end)));
   }
 
   @ParameterizedTest
-  @MethodSource("priorsAndEndings")
+  @MethodSource("priorScopesAndOutcomes")
   void scope_isRestored(Prior prior, CallOutcome outcome) throws Exception {
     caller.execute(prior.sql);
 
@@ -60,8 +60,7 @@ class ScopeRestorationTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void pooledConnectionReusedThreeTimes_neverCarriesAScopeOver(CallOutcome outcome)
-      throws Exception {
+  void pooledConnectionReusedThreeTimes_neverLeaksAScope(CallOutcome outcome) throws Exception {
     Set<Integer> backends = new HashSet<>();
     try (HikariDataSource pool = poolOfOne()) {
       for (int use = 1; use <= 3; use++) {
@@ -81,8 +80,7 @@ class ScopeRestorationTest extends HandoffFixture {
   /** This change is undetectable because the fence has set the same value. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void callbackThatSetsTheJobsScopeForTheSession_doesNotLeaveItThere(boolean commits)
-      throws Exception {
+  void callbackThatSetsTheJobsScopeForTheSession_doesNotLeakIt(boolean commits) throws Exception {
     for (Prior prior : new Prior[] {Prior.NONE, Prior.EMPTY}) {
       caller.execute(prior.sql);
       work.handOff(
@@ -117,7 +115,7 @@ class ScopeRestorationTest extends HandoffFixture {
   }
 
   @Test
-  void scope_isTheJobsDuringTheCallback() throws Exception {
+  void callback_runsInTheJobScope() throws Exception {
     caller.execute(Prior.OTHER.sql);
     work.handOff(
         caller.connection(),

@@ -31,7 +31,7 @@ class SqlStateTest extends HandoffFixture {
 
   /** Installs policies that make the fence's queries fail with a chosen SQLSTATE. */
   @BeforeAll
-  void letReadsFail() {
+  void installFailingPolicies() {
     database.execute(
         """
         CREATE FUNCTION app.raise() RETURNS boolean LANGUAGE plpgsql AS $$
@@ -49,7 +49,7 @@ class SqlStateTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"42501", "40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
-  void errorOfTheEntry_keepsItsSqlState(String state) throws Exception {
+  void lockQueryError_keepsItsSqlState(String state) throws Exception {
     mark(caller.connection(), "entry " + state);
     caller.execute(RAISE.formatted(state));
 
@@ -60,7 +60,7 @@ class SqlStateTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
-  void errorOfTheFinalCheck_keepsItsSqlState(String state) throws Exception {
+  void finalCheckError_keepsItsSqlState(String state) throws Exception {
     mark(caller.connection(), "exit " + state);
     caller.execute("SET LOCAL app.raise = ''");
 
@@ -78,7 +78,7 @@ class SqlStateTest extends HandoffFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"42501", "40001", "40P01", "55P03", "57014", "57P01", "08006", "XX000"})
-  void errorOfTheCallback_isTheSameInstance(String state) throws Exception {
+  void callbackError_isRethrownUnchanged(String state) throws Exception {
     mark(caller.connection(), "callback " + state);
     List<SQLException> thrown = new ArrayList<>();
 
@@ -88,7 +88,7 @@ class SqlStateTest extends HandoffFixture {
                     (tx, token) -> {
                       record(tx, "callback " + state);
                       caller.execute(RAISE.formatted(state));
-                      return failAndRemember(thrown);
+                      return failAndCapture(thrown);
                     }))
         .isSameAs(thrown.get(0))
         .hasNoSuppressedExceptions();
@@ -119,9 +119,9 @@ class SqlStateTest extends HandoffFixture {
   }
 
   @Test
-  void grantRevokedDuringTheCallback_is42501AndNoViolation() throws Exception {
+  void grantRevokedDuringTheCallback_is42501AndNotAViolation() throws Exception {
     mark(caller.connection(), "revoked");
-    withoutGrantAfterTheEntry(
+    revokeGrantDuringCallback(
         revoke ->
             assertFails(
                 "42501",
@@ -146,14 +146,14 @@ class SqlStateTest extends HandoffFixture {
   }
 
   private void withoutGrant(Runnable test) {
-    withoutGrantAfterTheEntry(
+    revokeGrantDuringCallback(
         revoke -> {
           revoke.run();
           test.run();
         });
   }
 
-  private void withoutGrantAfterTheEntry(Consumer<Runnable> test) {
+  private void revokeGrantDuringCallback(Consumer<Runnable> test) {
     try {
       test.accept(
           () ->
@@ -164,7 +164,7 @@ class SqlStateTest extends HandoffFixture {
     }
   }
 
-  private boolean failAndRemember(List<SQLException> thrown) throws SQLException {
+  private boolean failAndCapture(List<SQLException> thrown) throws SQLException {
     try {
       caller.execute("SELECT app.raise()");
       return true;

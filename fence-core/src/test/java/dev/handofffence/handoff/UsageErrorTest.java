@@ -95,7 +95,7 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   @Test
-  void poolThatYieldsAnotherConnectionEachTime_isRefused() throws Exception {
+  void poolBackedConfiguration_isRefused() throws Exception {
     HikariConfig config = new HikariConfig();
     config.setDataSource(database.runtime());
     config.setMaximumPoolSize(2);
@@ -160,7 +160,7 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   @Test
-  void endpointThatIsNotConfigured_isRefusedAsAnException() throws Exception {
+  void unknownEndpoint_throws() throws Exception {
     try (WireProxy proxy = database.proxy()) {
       caller.close();
       caller = CallerSession.open(database.through(proxy, DurableDatabase.RUNTIME));
@@ -176,12 +176,12 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   @Test
-  void endpointOfTheRuntimesDataSource_isAccepted() throws Exception {
+  void runtimeEndpoint_isAccepted() throws Exception {
     assertThat(callFence((tx, token) -> true).isSuccess()).isTrue();
   }
 
   @Test
-  void endpointThatWasAdded_isAccepted() throws Exception {
+  void allowedEndpoint_isAccepted() throws Exception {
     try (WireProxy pooler = database.proxy()) {
       useProxy(pooler);
 

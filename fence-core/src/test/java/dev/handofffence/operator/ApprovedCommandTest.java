@@ -118,7 +118,7 @@ class ApprovedCommandTest {
     CommandResult result =
         operator.resolve(WorkFilter.exactly(preview.jobs()), Evidence.notApplied(), AUDIT);
     operator.retry(billing.all(), AUDIT);
-    billing.pass(ofDays(2));
+    billing.advance(ofDays(2));
     billing.charge(contract);
 
     assertThat(result).hasToString("1 changed, 1 refused with DUR112");

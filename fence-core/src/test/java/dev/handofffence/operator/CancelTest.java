@@ -173,7 +173,7 @@ class CancelTest {
   }
 
   @Test
-  void readOnlyTransaction_isRefusedAndUsable() throws SQLException {
+  void readOnlyTransaction_isRefusedAndStaysUsable() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
       application.execute("SET TRANSACTION READ ONLY");
@@ -187,7 +187,7 @@ class CancelTest {
   }
 
   @Test
-  void workThatStaysLocked_isRefusedAndTheTransactionUsable() throws SQLException {
+  void lockedJob_isRefusedAndTheTransactionStaysUsable() throws SQLException {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     try (CallerSession holder = CallerSession.open(fixture.store.database);
         CallerSession application = CallerSession.open(fixture.store.database)) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Disabling a scope with jobs in every state. */
 class DisableScopeTest {
 
-  private static final AuditInfo BANKRUPT = AuditInfo.reason("bankrupt").actor("olga");
+  private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
 
   private static OperatorFixture fixture;
 
@@ -49,12 +49,12 @@ class DisableScopeTest {
     "FAILED, 0, failed, no_effect",
     "CANCELED, 0, canceled, null",
   })
-  void disable_suspendsWhatIsReadyOrLeased(
+  void disable_suspendsReadyAndLeasedJobs(
       Stage stage, long suspended, String state, String permits) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
     long revision = fixture.revision(scope, work);
 
-    assertThat(fixture.operator().disableScope(scope, BANKRUPT)).isEqualTo(suspended);
+    assertThat(fixture.operator().disableScope(scope, AUDIT)).isEqualTo(suspended);
 
     assertThat(fixture.store.state(work)).isEqualTo(state);
     assertThat(fixture.store.permits(work)).isEqualTo(permits);
@@ -74,7 +74,7 @@ class DisableScopeTest {
   void disabledScope_rejectsEnqueueReleaseAndRetry() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
-    fixture.operator().disableScope(scope, BANKRUPT);
+    fixture.operator().disableScope(scope, AUDIT);
 
     assertThatThrownBy(
             () ->
@@ -91,7 +91,7 @@ class DisableScopeTest {
   @Test
   void disable_isIdempotentByItsCommandId() {
     fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    AuditInfo audit = BANKRUPT.commandId("left");
+    AuditInfo audit = AUDIT.commandId("left");
 
     assertThat(fixture.operator().disableScope(scope, audit)).isEqualTo(1);
     assertThat(fixture.operator().disableScope(scope, audit)).isEqualTo(1);
@@ -101,14 +101,14 @@ class DisableScopeTest {
                     () -> fixture.operator().disableScope(scope, TICKET.commandId("left")))
                 .problem())
         .isEqualTo(Problem.IDEMPOTENCY_CONFLICT);
-    assertThat(fixture.operator().disableScope(scope, BANKRUPT)).isZero();
+    assertThat(fixture.operator().disableScope(scope, AUDIT)).isZero();
   }
 
   @Test
   void unknownScope_isRejected() {
     assertThat(
             catchThrowableOfType(
-                    FenceException.class, () -> fixture.operator().disableScope(scope, BANKRUPT))
+                    FenceException.class, () -> fixture.operator().disableScope(scope, AUDIT))
                 .problem())
         .isEqualTo(Problem.SCOPE_NOT_FOUND);
   }
@@ -121,7 +121,7 @@ class DisableScopeTest {
         .in(scope)
         .write(10_000);
 
-    assertThat(fixture.operator().disableScope(scope, BANKRUPT)).isEqualTo(10_000);
+    assertThat(fixture.operator().disableScope(scope, AUDIT)).isEqualTo(10_000);
 
     assertThat(count("dispatch WHERE reason = 'scope_disabled'")).isEqualTo("10000");
     assertThat(count("work_event WHERE event = 'disable_scope'")).isEqualTo("10000");

@@ -37,7 +37,7 @@ class EpochReleaseTest {
   }
 
   @Test
-  void workOfTheOldEpoch_countsAsSuspendedAndRunsAfterItsRelease() {
+  void jobOfTheOldEpoch_isSuspendedUntilReleased() {
     UUID work = fixture.ready(scope, ProviderSafety.MANUAL_RESOLUTION);
     String before = fixture.store.snapshotOf(work);
     fixture.store.rotateEpoch();
@@ -71,7 +71,7 @@ class EpochReleaseTest {
     "RECONCILE_BEFORE_RETRY, suspended/reconciliation_required",
     "MANUAL_RESOLUTION, suspended/manual_resolution",
   })
-  void workOfARestoredStore_isRepeatedOnlyWhereThatIsSafe(ProviderSafety safety, String state) {
+  void restoredJob_isRepeatedOnlyIfSafe(ProviderSafety safety, String state) {
     UUID one = fixture.ready(scope, safety);
     UUID two = fixture.ready(scope, safety);
     fixture.store.rotateEpoch();
@@ -99,7 +99,7 @@ class EpochReleaseTest {
   }
 
   @Test
-  void effectWhosePermitWasLost_isKeptByEvidence() {
+  void effectWhosePermitWasLost_isRecordedByEvidence() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     fixture.store.rotateEpoch();
 
@@ -113,7 +113,7 @@ class EpochReleaseTest {
 
   /** The job may have been retried successfully after the backup. */
   @Test
-  void workThatEndedBeforeTheRotation_runsAgainOnlyWhereThatIsSafe() {
+  void jobFinishedBeforeTheRotation_isRetriedOnlyIfSafe() {
     UUID safe = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
     UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
@@ -127,7 +127,7 @@ class EpochReleaseTest {
 
   /** The old server's clock was ahead, so the job appears to finish after the rotation. */
   @Test
-  void clockOfTheRestoredServer_doesNotDecideWhatIsSafe() {
+  void clockSkewAfterARestore_doesNotAllowAnUnsafeRetry() {
     UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
     fixture.store.change("work", strict, "finished_at = clock_timestamp() + interval '8 hours'");
     fixture.store.rotateEpoch();
@@ -138,7 +138,7 @@ class EpochReleaseTest {
   }
 
   @Test
-  void suspendedWork_keepsItsReasonAndBelongsToTheNewEpoch() {
+  void suspendedJob_keepsItsReasonAndBelongsToTheNewEpoch() {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
@@ -172,7 +172,7 @@ class EpochReleaseTest {
   }
 
   @Test
-  void release_worksInBatchesThatCanBeRepeated() {
+  void release_runsInResumableBatches() {
     WorkRows.of(
             fixture.store.database,
             OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.SHORT_BACKOFF))
@@ -182,7 +182,7 @@ class EpochReleaseTest {
     fixture.store.rotateEpoch();
     AuditInfo first = TICKET.commandId("restored");
     List<Long> batches = new ArrayList<>();
-    WorkOperator dying =
+    WorkOperator crashing =
         fixture
             .operator()
             .onProgress(
@@ -190,7 +190,7 @@ class EpochReleaseTest {
                   batches.add(done.changed());
                   throw new IllegalStateException("killed");
                 });
-    assertThatThrownBy(() -> dying.releaseAfterRestore(ofScope(), first)).hasMessage("killed");
+    assertThatThrownBy(() -> crashing.releaseAfterRestore(ofScope(), first)).hasMessage("killed");
     assertThat(batches.get(0)).isBetween(1L, 1_099L);
 
     assertThat(fixture.operator().releaseAfterRestore(ofScope(), first))

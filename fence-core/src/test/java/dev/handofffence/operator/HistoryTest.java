@@ -70,7 +70,7 @@ class HistoryTest {
   }
 
   @Test
-  void longHistory_hasItsLastHundredEntries() {
+  void longHistory_isLimitedToTheLastHundredEntries() {
     UUID work = fixture.jobAt(Stage.LEASED_AMBIGUOUS, scope, KEYED);
     fixture.store.database.executeWithoutTriggers(
         """

@@ -70,7 +70,7 @@ class OperatorQueriesTest {
   }
 
   @Test
-  void workOfAnOlderEpoch_isListedAsSuspended() {
+  void jobOfAnOlderEpoch_isListedAsSuspended() {
     UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
     WorkFilter suspended = ofScope().withState(WorkState.SUSPENDED);
@@ -110,7 +110,7 @@ class OperatorQueriesTest {
   }
 
   @Test
-  void work_isFoundWithItsPermitsAndHistory() {
+  void job_isFoundWithItsPermitsAndHistory() {
     UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     WorkDetails details = fixture.find(scope, work).orElseThrow();
@@ -148,7 +148,7 @@ class OperatorQueriesTest {
   }
 
   @Test
-  void scopes_areListedByTheOperatorAlone() {
+  void scopes_canBeListedOnlyByTheOperator() {
     String list = "SELECT * FROM durable.all_scopes";
 
     assertThat(SqlProbe.of(fixture.store.database.operator(), list)).isEqualTo(SqlProbe.OK);

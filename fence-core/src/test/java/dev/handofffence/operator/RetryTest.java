@@ -41,7 +41,7 @@ class RetryTest {
 
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "CANCELED"})
-  void workThatEndedWithoutEffect_runsAgain(Stage stage) {
+  void failedOrCanceledJob_runsAgain(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.MANUAL_RESOLUTION);
     long revision = fixture.revision(scope, work);
 
@@ -64,7 +64,7 @@ class RetryTest {
   }
 
   @Test
-  void workThatEnded_keepsItsDeadline() {
+  void finishedJob_keepsItsDeadline() {
     UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     fixture.store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '1 hour'");
     assertChangedOne(fixture.cancel(scope, work));
@@ -78,7 +78,7 @@ class RetryTest {
   }
 
   @Test
-  void readyWork_runsNow() {
+  void readyJob_runsNow() {
     UUID work = fixture.jobAt(Stage.READY_AMBIGUOUS, scope, ProviderSafety.PROVIDER_KEYED);
     assertThat(fixture.store.dispatch(work, "due_at > clock_timestamp()")).isEqualTo("t");
 
@@ -89,7 +89,7 @@ class RetryTest {
   }
 
   @Test
-  void retry_goesBeyondTheAttemptsOfThePolicy() {
+  void retry_canExceedMaxAttempts() {
     UUID work =
         fixture.store.write(
             scope,
@@ -108,7 +108,7 @@ class RetryTest {
 
   @ParameterizedTest
   @EnumSource(names = {"LEASED", "SUCCEEDED"})
-  void workThatRunsOrSucceeded_isLeftAlone(Stage stage) {
+  void runningOrSucceededJob_isNotChanged(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
     String before = fixture.store.snapshotOf(work);
 
@@ -130,7 +130,7 @@ class RetryTest {
   }
 
   @Test
-  void allThatFailed_runAgainOnce() {
+  void bulkRetry_retriesEachFailedJobOnce() {
     List<UUID> failed =
         Stream.generate(() -> fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT))
             .limit(5)

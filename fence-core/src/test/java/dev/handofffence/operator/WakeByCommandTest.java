@@ -56,7 +56,7 @@ class WakeByCommandTest {
   }
 
   @Test
-  void proofThatNothingWasSent_notifies() throws SQLException {
+  void resolveAsNotApplied_notifies() throws SQLException {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     idleWorker();

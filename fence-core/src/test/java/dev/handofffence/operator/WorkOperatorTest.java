@@ -34,7 +34,7 @@ class WorkOperatorTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("the provider is back").actor("anna");
   private static final Body<String, String> DOWN = work -> retryBeforeEffect("provider_503");
-  private static final Body<String, String> SILENT = work -> ambiguous("timeout");
+  private static final Body<String, String> TIMES_OUT = work -> ambiguous("timeout");
 
   private final Store store = new Store();
   private final WorkOperator operator = WorkOperator.of(store.database.operator());
@@ -53,7 +53,7 @@ class WorkOperatorTest {
     enqueue(charge, "tenant-c", "order-3");
     var mail = contract(ProviderSafety.MANUAL_RESOLUTION);
     enqueue(mail, "tenant-a", "mail-1");
-    run(mail, SILENT);
+    run(mail, TIMES_OUT);
 
     assertThat(operator.counts())
         .extracting(
@@ -210,7 +210,7 @@ class WorkOperatorTest {
 
     assertThat(operator.retry(byState(WorkState.FAILED), incident).changed()).isEqualTo(1);
 
-    assertThat(ids(byState(WorkState.FAILED))).as("was run again once").hasSize(1);
+    assertThat(ids(byState(WorkState.FAILED))).as("retried only once").hasSize(1);
     assertThat(operator.cancel(byKey("order-1"), incident).refused())
         .containsExactly(Map.entry(Problem.IDEMPOTENCY_CONFLICT, 1L));
   }
@@ -220,12 +220,12 @@ class WorkOperatorTest {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     WorkRows.of(store.database, charge).inScopes("'tenant-' || n % 3").write(1_100);
     AuditInfo incident = AUDIT.commandId("INC-43");
-    WorkOperator dying =
+    WorkOperator crashing =
         operator.onProgress(
             done -> {
               throw new IllegalStateException("killed");
             });
-    assertThatThrownBy(() -> dying.cancel(all(), incident)).hasMessage("killed");
+    assertThatThrownBy(() -> crashing.cancel(all(), incident)).hasMessage("killed");
 
     CommandResult result = operator.cancel(all(), incident);
 
@@ -241,7 +241,7 @@ class WorkOperatorTest {
   void resolve_storesTheResultForTheApplication() {
     var charge = contract(ProviderSafety.MANUAL_RESOLUTION);
     enqueue(charge, "tenant-a", "order-1");
-    run(charge, SILENT);
+    run(charge, TIMES_OUT);
     assertThat(operator.retry(byKey("order-1"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
@@ -255,7 +255,7 @@ class WorkOperatorTest {
   record Receipt(String reference, int cents) {}
 
   @Test
-  void resultOfAJsonContract_isJsonOrRefused() {
+  void resultOfAJsonContract_mustBeValidJson() {
     var charge =
         WorkContract.of("charge", String.class, Receipt.class, ProviderSafety.MANUAL_RESOLUTION);
     store.queue().enqueueAndCommit(charge.request("order-1", "a note"));
@@ -302,7 +302,7 @@ class WorkOperatorTest {
   }
 
   @Test
-  void afterARestore_onlyWorkThatMayBeRepeatedRuns() {
+  void releaseAfterRestore_runsOnlyRepeatableJobs() {
     var keyed = contract(ProviderSafety.PROVIDER_KEYED);
     var manual = contract(ProviderSafety.MANUAL_RESOLUTION);
     enqueue(keyed, "tenant-a", "order-1");
@@ -366,7 +366,7 @@ class WorkOperatorTest {
   }
 
   @Test
-  void wrongInput_isRefusedBeforeAnythingIsDone() {
+  void invalidInput_isRejectedWithoutChanges() {
     assertThatThrownBy(() -> AuditInfo.reason("")).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> AUDIT.commandId("x".repeat(151))).isInstanceOf(FenceException.class);
     assertThatThrownBy(() -> byKey("two\nlines")).isInstanceOf(FenceException.class);

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Schedules with restricted roles, judged by the calls that the provider receives. */
+/** Runs schedules with restricted roles and verifies the resulting provider calls. */
 class ScheduleTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -67,7 +67,7 @@ class ScheduleTest {
     }
     run();
     assertThat(calls).isEmpty();
-    passDays(3);
+    advanceDays(3);
     run();
     run();
     assertThat(calls)
@@ -83,7 +83,7 @@ class ScheduleTest {
   @Test
   void longOutage_enqueuesOnlyTheLatestRun() {
     queue.schedule(daily("a"));
-    passDays(25_000);
+    advanceDays(25_000);
     run();
     assertThat(calls).extracting(Call::day).containsExactly(24_999L);
   }
@@ -104,7 +104,7 @@ class ScheduleTest {
   @Test
   void removedDeclaration_stopsFiringAndIsReported() {
     run(daily("a"));
-    passDays(1);
+    advanceDays(1);
     run(daily("b"));
     runNextDay();
     assertThat(calls).extracting(Call::payload).containsExactly("b");
@@ -130,7 +130,7 @@ class ScheduleTest {
   @Test
   void changedTiming_keepsTheDueRunAndDoesNotBackfill() {
     queue.schedule(daily("a"));
-    passDays(5);
+    advanceDays(5);
     int hour = first.atZone(ZoneOffset.UTC).getHour();
     queue.schedule(
         Schedule.cron("report", "0 " + hour + " * * *", "UTC", contract, "a").catchUp(CatchUp.ALL));
@@ -153,7 +153,7 @@ class ScheduleTest {
       tx.rollback();
       assertThat(queue.unschedule("report")).isFalse();
       queue.schedule(daily("a"));
-      passDays(1);
+      advanceDays(1);
       assertThat(queue.in(tx).unschedule("report")).isTrue();
       run();
       tx.commit();
@@ -181,7 +181,7 @@ class ScheduleTest {
     queue.schedule(daily("a"));
     queue.scope("other").schedule(daily("other"));
     operator.disableScope("default", AUDIT);
-    passDays(1);
+    advanceDays(1);
     run(daily("a"));
     assertThat(calls).extracting(Call::payload).containsExactly("other");
     assertThatThrownBy(() -> queue.schedule(daily("a")))
@@ -209,7 +209,7 @@ class ScheduleTest {
       store.database.execute(
           "GRANT SELECT ON durable.schedule_queue TO " + DurableDatabase.DISPATCHER);
       queue.schedule(daily("a"));
-      passDays(1);
+      advanceDays(1);
       await().atMost(TIMEOUT).until(() -> calls.size() == 1);
     }
   }
@@ -248,7 +248,7 @@ class ScheduleTest {
     boolean keyed = safety == ProviderSafety.PROVIDER_KEYED;
     contract = keyed ? contract.idempotencyWindow(DAY) : Store.definition(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
-    passDays(2);
+    advanceDays(2);
     store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");
     queue.schedule(daily("new").catchUp(CatchUp.ALL));
     run();
@@ -287,14 +287,14 @@ class ScheduleTest {
     return operator.schedules("default", 1).get(0);
   }
 
-  private void passDays(int days) {
+  private void advanceDays(int days) {
     store.database.execute(
         "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"
             .formatted(24 * days));
   }
 
   private void runNextDay() {
-    passDays(1);
+    advanceDays(1);
     run();
   }
 

@@ -88,7 +88,7 @@ class MigrationLockTest {
 
       CompletableFuture<Integer> migration =
           Background.supply(() -> flyway(script).migrate().migrationsExecuted);
-      untilSomebodyWaitsForTheEpoch();
+      awaitEpochLockWaiter();
       assertThat(migration).isNotDone();
       assertThat(tables()).isEqualTo(before);
 
@@ -115,7 +115,7 @@ class MigrationLockTest {
     return script.substring(1, script.indexOf("__"));
   }
 
-  private void untilSomebodyWaitsForTheEpoch() {
+  private void awaitEpochLockWaiter() {
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
         .pollInterval(Duration.ofMillis(10))

@@ -54,7 +54,7 @@ class MigrationsTest {
 
   /** Simulates an old server by raising the version that the script requires. */
   @Test
-  void serverThatIsTooOld_isRefusedByTheFirstStatement() throws IOException {
+  void oldServer_isRefusedByTheFirstStatement() throws IOException {
     String script;
     try (var in =
         getClass().getResourceAsStream("/durable/migration/V1__handoff_fence_store.sql")) {

@@ -28,7 +28,7 @@ class PrivilegesTest {
   }
 
   @Test
-  void publicRole_hasNothingInTheSchema() {
+  void publicRole_hasNoPrivileges() {
     assertThat(database.queryValue(PublicPrivileges.QUERY)).isEqualTo("nothing");
   }
 

@@ -72,7 +72,8 @@ class RowLevelSecurityTest {
   @ParameterizedTest
   @MethodSource("tables")
   void ownScope_isVisible(String table) throws SQLException {
-    // Without this the other tests could not fail; a new table needs a row in ScopedRows.
+    // Keeps the other tests from passing on empty tables. Add a row to ScopedRows for each new
+    // table.
     assertThat(run(roles.get(2), ownKey, "SELECT * FROM durable." + table))
         .isNotEqualTo(NOTHING)
         .isNotEqualTo(REFUSED);
@@ -81,13 +82,13 @@ class RowLevelSecurityTest {
   @ParameterizedTest
   @MethodSource("tables")
   void otherScope_cannotBeReadOrWritten(String table) throws SQLException {
-    assertUntouchable(table, ownKey);
+    assertInaccessible(table, ownKey);
   }
 
   @ParameterizedTest
   @MethodSource("tables")
   void batch_cannotAccessUnlistedScopes(String table) throws SQLException {
-    assertUntouchable(table, ownKey + "," + key("others") + ",0");
+    assertInaccessible(table, ownKey + "," + key("others") + ",0");
   }
 
   @Test
@@ -100,7 +101,7 @@ class RowLevelSecurityTest {
   @ParameterizedTest
   @MethodSource("tables")
   void noScope_seesAndWritesNothing(String table) throws SQLException {
-    assertUntouchable(table, "");
+    assertInaccessible(table, "");
   }
 
   @ParameterizedTest
@@ -151,7 +152,7 @@ class RowLevelSecurityTest {
   }
 
   @Test
-  void scopeKey_leadsEveryKeyOfAScopedTable() {
+  void scopeKey_isTheFirstColumnOfEveryScopedKey() {
     assertThat(
             database.queryValue(
                 """
@@ -166,7 +167,7 @@ class RowLevelSecurityTest {
         .isEqualTo("scope_scope_id_key");
   }
 
-  private void assertUntouchable(String table, String bound) throws SQLException {
+  private void assertInaccessible(String table, String bound) throws SQLException {
     String before = ScopedRows.contents(database, table);
     for (Connection role : roles) {
       for (String command : commandsOn(table)) {

@@ -69,7 +69,7 @@ class CheckTest {
   }
 
   @Test
-  void databaseWithoutTheSchema_isMissing() {
+  void databaseWithoutTheSchema_isReportedAsMissing() {
     database.execute("DROP SCHEMA durable CASCADE");
 
     assertThat(messages()).containsExactly(Problem.SCHEMA_MISSING.message());
@@ -81,7 +81,7 @@ class CheckTest {
   }
 
   @Test
-  void schemaThatIsEmpty_isMissing() {
+  void emptySchema_isReportedAsMissing() {
     database.execute("DROP SCHEMA durable CASCADE; CREATE SCHEMA durable");
 
     assertThat(messages()).containsExactly(Problem.SCHEMA_MISSING.message());

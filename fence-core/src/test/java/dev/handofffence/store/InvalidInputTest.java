@@ -106,7 +106,7 @@ class InvalidInputTest {
         new AbstractDataSource() {
           @Override
           public Connection getConnection() {
-            throw new IllegalArgumentException("a pool that dislikes its URL");
+            throw new IllegalArgumentException("invalid URL");
           }
 
           @Override

@@ -46,7 +46,7 @@ class ClaimReleaseTest {
   void slowExecutors_causePrefetchedClaimsToBeReleased() {
     enqueue(3 * FAST);
     try (Worker worker = builder.start()) {
-      untilOnlyWhatRunsIsClaimed();
+      awaitPrefetchedClaimsReleased();
 
       mayFinish.countDown();
       WorkerFixture.until(() -> count("true").equals("0"));
@@ -59,7 +59,7 @@ class ClaimReleaseTest {
   void emptyQueue_doesNotDelayTheRelease() {
     enqueue(FAST + SLOTS + 3);
     try (Worker worker = builder.pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER).start()) {
-      untilOnlyWhatRunsIsClaimed();
+      awaitPrefetchedClaimsReleased();
       mayFinish.countDown();
       WorkerFixture.until(() -> worker.health().running() == 0);
     }
@@ -88,7 +88,7 @@ class ClaimReleaseTest {
     IntStream.range(0, jobs).forEach(n -> store.enqueue(contract));
   }
 
-  private void untilOnlyWhatRunsIsClaimed() {
+  private void awaitPrefetchedClaimsReleased() {
     WorkerFixture.until(() -> begun.get() == FAST + SLOTS);
     WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
   }

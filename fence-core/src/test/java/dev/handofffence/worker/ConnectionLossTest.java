@@ -65,7 +65,7 @@ class ConnectionLossTest {
   }
 
   @Test
-  void dataSourceThatThrowsAnError_isTriedAgain() {
+  void dataSourceThatThrowsAnError_isRetried() {
     AtomicBoolean broken = new AtomicBoolean(true);
     DataSource dispatcher =
         new AbstractDataSource() {
@@ -107,7 +107,7 @@ class ConnectionLossTest {
   }
 
   @Test
-  void networkThatBreaks_isReconnected() {
+  void networkFailure_causesAReconnect() {
     try (WireProxy proxy = store.database.proxy()) {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {

@@ -52,7 +52,7 @@ class ContractTest {
   }
 
   @Test
-  void executorThatIsRegisteredAfterARun_runsInTheNextOne() {
+  void executorRegisteredBetweenRuns_isUsedByTheNextRun() {
     WorkContract<String, String> first = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> second = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(first, SENDS);
@@ -79,27 +79,27 @@ class ContractTest {
   }
 
   @Test
-  void payloadThatCannotBeDecodedHere_isLeftToOthers() {
+  void undecodablePayload_isLeftToOtherWorkers() {
     WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(good);
 
-    runWith(good, new UndecodableText("text"));
+    runWith(good, new UndecodableCodec("text"));
 
     assertLeftToOthers(work, "payload_undecodable");
   }
 
   @Test
-  void payloadOfAnotherFormat_isLeftToOthers() {
+  void payloadOfAnotherFormat_isLeftToOtherWorkers() {
     WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(good);
 
-    runWith(good, new UndecodableText("other"));
+    runWith(good, new UndecodableCodec("other"));
 
     assertLeftToOthers(work, "payload_format_unknown");
   }
 
   @Test
-  void payloadThatWasChangedInTheStore_isNotRun() {
+  void tamperedPayload_isNotRun() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);
     store.database.execute("UPDATE durable.work SET payload = 'forged'::bytea");
@@ -115,7 +115,7 @@ class ContractTest {
         WorkContract.of(
             "notes.unencodable",
             WorkerFixture.TEXT,
-            new UndecodableText("text"),
+            new UndecodableCodec("text"),
             ProviderSafety.MANUAL_RESOLUTION);
     Worker.Builder worker = store.worker(contract, SENDS);
     UUID work = store.enqueue(contract);
@@ -140,7 +140,7 @@ class ContractTest {
     assertThat(store.dispatch(work, "attempt")).as("costs no attempt").isEqualTo("0");
   }
 
-  private record UndecodableText(String format) implements PayloadCodec<String> {
+  private record UndecodableCodec(String format) implements PayloadCodec<String> {
     @Override
     public byte[] encode(String value) {
       throw new IllegalArgumentException("cannot encode");

@@ -52,7 +52,7 @@ class FairSchedulingTest {
   }
 
   @Test
-  void floodOfUrgentJob_doesNotStarveAnotherScope() {
+  void highPriorityBacklog_doesNotStarveAnotherScope() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(4, contract);
     flood(contract, 9);
@@ -167,7 +167,7 @@ class FairSchedulingTest {
   }
 
   @Test
-  void expiredLeases_ofLockedJobs_doNotHideAnother() throws SQLException {
+  void lockedExpiredLeases_doNotBlockRecoveryOfOthers() throws SQLException {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);
     flood(contract, 5);

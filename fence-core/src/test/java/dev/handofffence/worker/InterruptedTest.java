@@ -44,7 +44,7 @@ class InterruptedTest {
     WorkContract<String, String> interrupted =
         WorkContract.of(
             definition.name(),
-            new InterruptedText(),
+            new InterruptedCodec(),
             WorkerFixture.TEXT,
             definition.providerSafety());
 
@@ -65,7 +65,7 @@ class InterruptedTest {
   }
 
   /** A codec that is interrupted while decoding. */
-  private record InterruptedText() implements PayloadCodec<String> {
+  private record InterruptedCodec() implements PayloadCodec<String> {
 
     @Override
     public String format() {

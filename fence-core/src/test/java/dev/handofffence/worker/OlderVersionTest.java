@@ -51,7 +51,7 @@ class OlderVersionTest {
   }
 
   @Test
-  void contractWhoseResultHasAnotherFormat_leavesOldJobToOthers() {
+  void changedResultFormat_leavesOldJobsToOtherWorkers() {
     WorkContract<String, String> old = first("other-result", String.class);
     WorkContract<String, Receipt> newer = second("other-result", Receipt.class);
     enqueue(old);

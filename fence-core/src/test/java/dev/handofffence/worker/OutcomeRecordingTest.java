@@ -86,7 +86,7 @@ class OutcomeRecordingTest {
   void rejectedOutcome_doesNotBlockOthers(String sqlState) throws Exception {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
-        store.builder().concurrency(8).register(Body.executor(contract, endingTogether(8)));
+        store.builder().concurrency(8).register(Body.executor(contract, finishingTogether(8)));
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
     UUID culprit = jobs.get(3);
     refuse("NEW.work_id = '" + culprit + "'", sqlState);
@@ -129,7 +129,7 @@ class OutcomeRecordingTest {
   void pendingOutcomes_surviveAnOutage() throws Exception {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
-        store.builder().concurrency(210).register(Body.executor(contract, endingTogether(210)));
+        store.builder().concurrency(210).register(Body.executor(contract, finishingTogether(210)));
     IntStream.range(0, 210).forEach(n -> store.enqueue(contract));
     refuse("true", "57P01");
 
@@ -141,7 +141,7 @@ class OutcomeRecordingTest {
     assertThat(run.get().succeeded()).isEqualTo(210);
   }
 
-  private static Body<String, String> endingTogether(int jobs) {
+  private static Body<String, String> finishingTogether(int jobs) {
     CyclicBarrier all = new CyclicBarrier(jobs);
     return work -> {
       all.await();
@@ -150,7 +150,7 @@ class OutcomeRecordingTest {
   }
 
   /** Counts rejections with a sequence, which survives rollbacks. */
-  private void refuse(String which, String sqlState) {
+  private void refuse(String condition, String sqlState) {
     store.database.execute(
         """
         CREATE SEQUENCE public.refusal;
@@ -162,7 +162,7 @@ class OutcomeRecordingTest {
         CREATE TRIGGER refuse BEFORE UPDATE ON durable.permit FOR EACH ROW
           WHEN (NEW.state = 'applied' AND %s) EXECUTE FUNCTION public.refuse();
         """
-            .formatted(sqlState, which));
+            .formatted(sqlState, condition));
   }
 
   private int refusals() {

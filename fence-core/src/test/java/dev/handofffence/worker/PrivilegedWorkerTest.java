@@ -20,7 +20,7 @@ class PrivilegedWorkerTest {
   @AutoClose private final Store store = new Store();
 
   @Test
-  void superuser_isWarnedAboutOnce() {
+  void superuser_logsOneWarning() {
     String log = workerLog(store.database.superuser());
 
     assertThat(Pattern.compile(WARNING).matcher(log).results()).hasSize(1);
@@ -28,7 +28,7 @@ class PrivilegedWorkerTest {
   }
 
   @Test
-  void restrictedRole_isNotWarnedAbout() {
+  void restrictedRole_logsNoWarning() {
     assertThat(workerLog(store.database.runtime())).doesNotContain(WARNING);
   }
 

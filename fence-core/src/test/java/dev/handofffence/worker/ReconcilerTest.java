@@ -231,7 +231,7 @@ class ReconcilerTest {
   }
 
   @Test
-  void leaseThatWasLost_isReconciledToo() {
+  void lostLease_isReconciled() {
     WorkContract<String, String> contract = reconciled();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(contract);

@@ -37,7 +37,7 @@ class RecoveryTest {
 
   @ParameterizedTest
   @CsvSource({"IDEMPOTENT", "PROVIDER_KEYED"})
-  void jobThatMayBeRepeated_isSentAgainWithTheSameKey(ProviderSafety safety) {
+  void repeatableJob_isSentAgainWithTheSameKey(ProviderSafety safety) {
     WorkContract<String, String> contract = Store.definition(safety);
     Worker.Builder worker = newWorker(contract);
     UUID work = lost(contract);

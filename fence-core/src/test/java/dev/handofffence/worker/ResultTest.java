@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A missing or oversized result does not put a confirmed effect in question. */
+/** A missing or oversized result does not make a confirmed effect ambiguous. */
 class ResultTest {
 
   private static Store store;
@@ -29,7 +29,7 @@ class ResultTest {
   }
 
   @Test
-  void contractWithoutAResult_succeedsWithNone() {
+  void contractWithoutAResult_succeeds() {
     WorkContract<String, Void> contract = contract("none", Void.class);
 
     assertThat(store.state(run(contract, work -> WorkExit.succeeded(null)))).isEqualTo("succeeded");

@@ -74,11 +74,11 @@ class RunOnceFenceTest {
     assertThat(application.isRecorded("lost")).isFalse();
   }
 
-  private interface Use {
+  private interface FenceCall {
     void of(HandoffFence fence, UUID work) throws Exception;
   }
 
-  private UUID run(Use use, String note) {
+  private UUID run(FenceCall use, String note) {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store.worker(

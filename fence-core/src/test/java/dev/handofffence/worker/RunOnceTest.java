@@ -134,7 +134,7 @@ class RunOnceTest {
 
   /** After a crash, a prefetched permit would suspend a job that never ran. */
   @Test
-  void permits_areNeverMoreThanFreeSlots() throws Exception {
+  void permits_neverExceedFreeSlots() throws Exception {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
     CountDownLatch running = new CountDownLatch(2);
     CountDownLatch mayFinish = new CountDownLatch(1);
@@ -169,7 +169,7 @@ class RunOnceTest {
 
   /** Simulates an executor that returns with its transaction still open. */
   @Test
-  void jobThatStaysLocked_doesNotBlockTheOthers() throws Exception {
+  void lockedJob_doesNotBlockTheOthers() throws Exception {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     List<CallerSession> leftOpen = new CopyOnWriteArrayList<>();
     Worker.Builder worker =
@@ -276,7 +276,7 @@ class RunOnceTest {
   }
 
   @Test
-  void jobOfAnotherEpoch_isLeftForItsRelease() {
+  void jobOfAnotherEpoch_isNotClaimedUntilReleased() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = store.worker(contract, SENDS);
     UUID work = enqueue(contract, 1).get(0);

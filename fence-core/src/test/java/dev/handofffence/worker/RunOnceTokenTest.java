@@ -120,7 +120,7 @@ class RunOnceTokenTest {
   }
 
   @Test
-  void renewalThatHangs_isTriedOnANewConnection() throws Exception {
+  void hungRenewal_isRetriedOnANewConnection() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
       through(proxy);
       WireFault renewal = proxy.hold(RENEWAL);

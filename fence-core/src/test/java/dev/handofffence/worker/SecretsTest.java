@@ -62,7 +62,7 @@ class SecretsTest {
   }
 
   @Test
-  void failureOfAnExecutor_isLoggedByClassCodeAndState() {
+  void executorFailure_logsOnlyClassCodeAndSqlState() {
     run(
         work -> {
           throw new IllegalStateException(
@@ -85,14 +85,14 @@ class SecretsTest {
   }
 
   @Test
-  void payloadThatCannotBeDecoded_isNotShown() {
+  void undecodablePayload_isNotLogged() {
     run(definition(new FailingCodec()), sending("sent"), Runnable::run);
 
     assertLogged("DUR109 payload_undecodable, java.lang.IllegalArgumentException");
   }
 
   @Test
-  void resultThatCannotBeEncoded_isNotShown() {
+  void unencodableResult_isNotLogged() {
     WorkContract<String, String> contract =
         WorkContract.of(
             "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED);
@@ -102,7 +102,7 @@ class SecretsTest {
   }
 
   @Test
-  void executorThatRejects_isLoggedByItsException() {
+  void threadPoolRejection_logsOnlyTheExceptionClass() {
     run(
         SEND,
         sending("sent"),
@@ -192,20 +192,21 @@ class SecretsTest {
   @Test
   void validationErrors_hideApplicationData() {
     String long201 = MARKER + "x".repeat(200);
-    assertSilent(() -> WorkFilter.all().withScope(long201));
-    assertSilent(() -> AuditInfo.reason("test").commandId("hush hush"));
-    assertSilent(() -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
-    assertSilent(() -> AuditInfo.reason("hush").actor(long201));
-    assertSilent(() -> AuditInfo.reason("hush").commandId("hush hush"));
-    assertSilent(() -> WorkFilter.byKey("hush\nhush"));
-    assertSilent(() -> definition("hush hush", WorkerFixture.TEXT));
-    assertSilent(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
-    assertSilent(
+    assertNoSecretInError(() -> WorkFilter.all().withScope(long201));
+    assertNoSecretInError(() -> AuditInfo.reason("test").commandId("hush hush"));
+    assertNoSecretInError(
+        () -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
+    assertNoSecretInError(() -> AuditInfo.reason("hush").actor(long201));
+    assertNoSecretInError(() -> AuditInfo.reason("hush").commandId("hush hush"));
+    assertNoSecretInError(() -> WorkFilter.byKey("hush\nhush"));
+    assertNoSecretInError(() -> definition("hush hush", WorkerFixture.TEXT));
+    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
+    assertNoSecretInError(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
-    assertSilent(() -> queue().enqueueAndCommit(request(definition(new FailingCodec()))));
+    assertNoSecretInError(() -> queue().enqueueAndCommit(request(definition(new FailingCodec()))));
   }
 
-  private static void assertSilent(ThrowingCallable call) {
+  private static void assertNoSecretInError(ThrowingCallable call) {
     assertThat(catchThrowable(call))
         .isInstanceOf(FenceException.class)
         .hasMessageStartingWith("DUR100")

@@ -56,7 +56,7 @@ class StuckCallTest {
   void stuckCodec_doesNotBlockOtherJobs() {
     WorkContract<String, String> definition =
         WorkContract.of(
-            "notes.hang", new HangingText(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
+            "notes.hang", new HangingCodec(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
     Worker.Builder builder = store.worker(definition, WorkerFixture.succeeding());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
@@ -67,7 +67,7 @@ class StuckCallTest {
   }
 
   @Test
-  void callThatDoesNotReturn_isNotRepeatedInItsProcess() {
+  void stuckCall_isNotRepeatedInTheSameProcess() {
     WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
     Worker.Builder builder =
@@ -145,7 +145,7 @@ class StuckCallTest {
     Worker.Builder builder = store.worker(definition, failing).concurrency(1);
     PrintStream log = System.err;
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
-      System.setErr(new FullLog());
+      System.setErr(new FailingLog());
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
@@ -170,7 +170,7 @@ class StuckCallTest {
                   threads.execute(task);
                 });
     PrintStream log = System.err;
-    System.setErr(new FullLog());
+    System.setErr(new FailingLog());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
@@ -179,9 +179,9 @@ class StuckCallTest {
     }
   }
 
-  private static final class FullLog extends PrintStream {
+  private static final class FailingLog extends PrintStream {
 
-    FullLog() {
+    FailingLog() {
       super(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8);
     }
 
@@ -194,7 +194,7 @@ class StuckCallTest {
   }
 
   @Test
-  void workerThatHasStopped_renewsNoLease() {
+  void stoppedWorker_renewsNoLease() {
     WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(definition);
     Worker worker =
@@ -221,7 +221,7 @@ class StuckCallTest {
   }
 
   @Test
-  void reconcilersThatHang_doNotStopReconciliation() {
+  void hungReconcilers_doNotStopReconciliation() {
     WorkContract<String, String> definition =
         WorkerFixture.shortLease(ProviderSafety.RECONCILE_BEFORE_RETRY);
     Worker.Builder builder =
@@ -254,7 +254,7 @@ class StuckCallTest {
 
   @Test
   void stuckCompletionCallback_isReportedAndDoesNotBlockOthers() {
-    HangingListener executor = new HangingListener();
+    HangingCallback executor = new HangingCallback();
     UUID first = store.enqueue(executor.contract());
     try (Worker worker =
         WorkerFixture.fastPolling(store.builder().register(executor))
@@ -275,7 +275,7 @@ class StuckCallTest {
   }
 
   /** Blocks in its first completion callback. */
-  private final class HangingListener
+  private final class HangingCallback
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
     private final List<UUID> notified = new CopyOnWriteArrayList<>();
@@ -338,7 +338,7 @@ class StuckCallTest {
   }
 
   /** Blocks in its first decode call. */
-  private final class HangingText implements PayloadCodec<String> {
+  private final class HangingCodec implements PayloadCodec<String> {
 
     @Override
     public String format() {

@@ -91,7 +91,7 @@ class WorkerConnectionsTest {
   }
 
   @Test
-  void poolThatIsTooSmall_isWarnedAbout() {
+  void undersizedPool_logsAWarning() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource small = pool(10);
         Worker worker = newWorker(small, 8).start()) {
@@ -134,7 +134,7 @@ class WorkerConnectionsTest {
   }
 
   @Test
-  void poolThatIsLargeEnough_isNotWarnedAbout() {
+  void sufficientPool_logsNoWarning() {
     try (CapturedLog log = CapturedLog.start();
         HikariDataSource enough = pool(11);
         Worker worker = newWorker(enough, 8).start()) {

@@ -116,13 +116,13 @@ class WorkerHealthTest {
   }
 
   @Test
-  void poolWithoutAConnection_isUnavailableUntilItHasOne() {
+  void exhaustedPool_makesTheWorkerTemporarilyUnavailable() {
     connections.refuseWith(new SQLTransientConnectionException("request timed out"));
     assertUnavailableUntilOpen();
   }
 
   @Test
-  void poolThatThrowsItsOwnException_isUnavailableUntilItHasAConnection() {
+  void poolSpecificException_makesTheWorkerTemporarilyUnavailable() {
     connections.refuseWith(new SQLException("starting up", "57P03"));
     assertUnavailableUntilOpen();
   }

@@ -57,7 +57,7 @@ class WorkerIdleTest {
   }
 
   @Test
-  void workerWithoutAFreeSlot_isBusyUntilItHasOne() {
+  void workerWithoutAFreeSlot_isNotMarkedIdle() {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     Worker.Builder builder =
         store.builder().concurrency(1).register(Body.executor(contract, blocking.executors()));

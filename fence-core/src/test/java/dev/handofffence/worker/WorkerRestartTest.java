@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Proof 32: no job is lost or duplicated when the server crashes and restarts under load. */
+/** No job is lost or duplicated when the server crashes and restarts under load. */
 @Tag("slow")
 @Timeout(300)
 class WorkerRestartTest {
@@ -93,7 +93,7 @@ class WorkerRestartTest {
         .as("jobs that succeeded twice")
         .isZero();
     assertThat(calls.get())
-        .as("calls of the provider, without a permit for each")
+        .as("provider calls, each of which needs a permit")
         .isLessThanOrEqualTo(count("SELECT count(*) FROM durable.permit"));
   }
 

@@ -45,7 +45,7 @@ class WorkerRunTest {
   }
 
   @Test
-  void worker_triesAgainWhenARetryIsDue() {
+  void worker_runsRetriesWhenDue() {
     Worker.Builder builder =
         store.worker(
             contract,
@@ -84,7 +84,7 @@ class WorkerRunTest {
   }
 
   @Test
-  void builderThatStartsTwice_makesTwoWorkers() {
+  void startingABuilderTwice_createsTwoWorkers() {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
     try (Worker first = builder.start();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
-/** Proof 33: notifications reduce latency but are not required for correctness. */
+/** Notifications reduce latency but are not required for correctness. */
 @Timeout(300)
 class WorkerWakeTest {
 
@@ -63,7 +63,7 @@ class WorkerWakeTest {
   }
 
   @Test
-  void notification_comesFromTheCallersCommit() throws SQLException {
+  void notification_isSentWhenTheCallerCommits() throws SQLException {
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
 
     try (Worker worker = WorkerFixture.hourlyPolling(builder).start();
@@ -117,7 +117,7 @@ class WorkerWakeTest {
   }
 
   @Test
-  void workerWithoutAFreeSlot_passesTheNotificationOn() {
+  void workerWithoutAFreeSlot_forwardsTheNotification() {
     CountDownLatch running = new CountDownLatch(3);
     Worker.Builder builder =
         WorkerFixture.hourlyPolling(

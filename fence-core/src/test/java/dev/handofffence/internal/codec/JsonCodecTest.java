@@ -59,11 +59,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class JsonCodecTest {
 
   enum Jackson {
-    TWO,
-    THREE;
+    V2,
+    V3;
 
     <T> JsonCodec<T> codec(Class<T> type) {
-      return this == TWO ? new Jackson2Codec<>(type) : new Jackson3Codec<>(type);
+      return this == V2 ? new Jackson2Codec<>(type) : new Jackson3Codec<>(type);
     }
   }
 
@@ -106,7 +106,7 @@ class JsonCodecTest {
       ZoneId zone,
       Map<LocalDate, Instant> byDay) {}
 
-  record Absences(
+  record OptionalFields(
       Optional<String> present,
       Optional<String> empty,
       OptionalInt number,
@@ -128,14 +128,14 @@ class JsonCodecTest {
     }
   }
 
-  record Everything(
+  record AllTypes(
       boolean yes,
       Image image,
       char letter,
       Currency currency,
       Numbers numbers,
       Times times,
-      Absences absences,
+      OptionalFields absences,
       List<Integer> list,
       Map<String, Line> map,
       Map<Currency, Integer> byCurrency,
@@ -183,19 +183,19 @@ class JsonCodecTest {
 
   /** Fingerprints depend on this encoding, so it must never change. */
   @Test
-  void everything_isWrittenAndReadAsInTheFirstRelease() throws Exception {
+  void allTypes_matchTheGoldenFile() throws Exception {
     String golden = resource("/payloads/everything.json");
 
-    assertThat(encode(everything())).isEqualTo(golden);
-    assertThat(read(Everything.class, golden)).isEqualTo(everything());
+    assertThat(encode(allTypes())).isEqualTo(golden);
+    assertThat(read(AllTypes.class, golden)).isEqualTo(allTypes());
   }
 
-  @SuppressWarnings("NullAway") // an application without null checks has a null anywhere
-  private static Everything everything() {
+  @SuppressWarnings("NullAway") // simulates an application without null checks
+  private static AllTypes allTypes() {
     Map<Currency, Integer> byCurrency = new EnumMap<>(Currency.class);
     byCurrency.put(Currency.USD, 1);
     byCurrency.put(Currency.EUR, 2);
-    return new Everything(
+    return new AllTypes(
         true,
         new Image(new byte[] {0, 1, (byte) 0xff}),
         'ß',
@@ -216,7 +216,7 @@ class JsonCodecTest {
                 new BigDecimal("1E+3"),
                 new BigDecimal("1234567890123456789.0123456789"))),
         times(),
-        new Absences(
+        new OptionalFields(
             Optional.of(""),
             Optional.empty(),
             OptionalInt.of(0),
@@ -258,12 +258,12 @@ class JsonCodecTest {
         Arrays.asList(new Line("c", 1), new Line("a", 1), new Line("b", 1), new Line("d", 1));
     List<String> codes = Arrays.asList("x", "y", "z", "1");
     List<Order> equal = new ArrayList<>();
-    for (int turn = 0; turn < 4; turn++) {
+    for (int variant = 0; variant < 4; variant++) {
       Collections.rotate(lines, 1);
       Collections.rotate(codes, 1);
       Map<Currency, Set<String>> vouchers = new LinkedHashMap<>();
-      vouchers.put(Currency.values()[turn % 2], new LinkedHashSet<>(codes));
-      vouchers.put(Currency.values()[1 - turn % 2], new HashSet<>(codes));
+      vouchers.put(Currency.values()[variant % 2], new LinkedHashSet<>(codes));
+      vouchers.put(Currency.values()[1 - variant % 2], new HashSet<>(codes));
       equal.add(
           new Order(new LinkedHashSet<>(lines), vouchers, List.of(new LinkedHashSet<>(codes))));
     }
@@ -339,7 +339,7 @@ class JsonCodecTest {
   }
 
   @Test
-  void number_mayGetAWiderType() throws Exception {
+  void number_canBeWidened() throws Exception {
     assertThat(read(Amount.class, "{\"cents\":100}")).isEqualTo(new Amount(new BigDecimal("100")));
   }
 
@@ -381,7 +381,7 @@ class JsonCodecTest {
 
   @Test
   void everySupportedType_passesVerification() {
-    assertThat(verified(Everything.class, everything())).isEqualTo(encode(everything()));
+    assertThat(verified(AllTypes.class, allTypes())).isEqualTo(encode(allTypes()));
   }
 
   @ParameterizedTest
@@ -413,7 +413,7 @@ class JsonCodecTest {
     return jackson.codec(type).decode(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  @SuppressWarnings("unchecked") // the class of a value is that of its type
+  @SuppressWarnings("unchecked") // each value's runtime class is its declared type
   private <T> String encode(T value) {
     try {
       return new String(

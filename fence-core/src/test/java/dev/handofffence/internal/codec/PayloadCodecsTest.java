@@ -21,7 +21,7 @@ class PayloadCodecsTest {
 
   record Receipt(String to, int cents) {}
 
-  /** Run in a class loader that lacks some libraries; returns the codec that was chosen. */
+  /** Runs in a class loader that lacks some libraries and returns the selected codec. */
   public static final class RoundTrip implements Callable<String> {
 
     public RoundTrip() {}
@@ -51,7 +51,7 @@ class PayloadCodecsTest {
   }
 
   @Test
-  void text_isUtf8AndRefusesOtherBytes() throws Exception {
+  void text_requiresValidUtf8() throws Exception {
     PayloadCodec<String> text = PayloadCodecs.of(String.class);
 
     assertThat(text.encode("ö")).containsExactly(0xc3, 0xb6);

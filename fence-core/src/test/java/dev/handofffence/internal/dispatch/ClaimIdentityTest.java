@@ -37,7 +37,7 @@ class ClaimIdentityTest {
     "lease_owner = gen_random_uuid(), lease_owner = '%s'",
     "epoch_no = epoch_no + 1, epoch_no = epoch_no - 1",
   })
-  void mismatchedClaim_writesNothing(String change, String back) throws SQLException {
+  void mismatchedClaim_writesNothing(String change, String undo) throws SQLException {
     UUID work =
         store.write(Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofHours(1)));
     try (SteppedWorker worker = new SteppedWorker(store)) {
@@ -46,12 +46,12 @@ class ClaimIdentityTest {
       String before = store.snapshotOf(work);
 
       for (Exit exit : Exit.values()) {
-        assertThat(worker.finish(claim, exit)).as("end as %s", exit).isNull();
+        assertThat(worker.finish(claim, exit)).as("outcome %s", exit).isNull();
       }
       assertThat(worker.renew(claim)).isNull();
 
       assertThat(store.snapshotOf(work)).isEqualTo(before);
-      store.change("dispatch", work, back.formatted(worker.id));
+      store.change("dispatch", work, undo.formatted(worker.id));
       assertThat(worker.renew(claim)).isNotNull();
       assertThat(worker.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
     }

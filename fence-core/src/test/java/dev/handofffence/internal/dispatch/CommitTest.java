@@ -118,11 +118,11 @@ class CommitTest {
       rotation.execute(
           "SELECT pg_advisory_xact_lock(durable.epoch_lock_key());"
               + "UPDATE durable.store SET active_epoch = gen_random_uuid(), epoch_no = epoch_no + 1");
-      var take = Background.start(() -> worker.claim(partitions, 8, 8));
+      var blockedClaim = Background.start(() -> worker.claim(partitions, 8, 8));
       worker.awaitBlockedBy(rotation);
       rotation.commit();
 
-      assertThat(take.result()).isEmpty();
+      assertThat(blockedClaim.result()).isEmpty();
     }
     assertThat(store.permits(work)).isEqualTo("null");
   }
@@ -175,7 +175,7 @@ class CommitTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.claimBatch(handoff, work);
+      HandoffLocks.acquire(handoff, work);
       handoff.execute(
           "UPDATE durable.dispatch SET deadline_at = clock_timestamp() WHERE work_id = '"
               + work
@@ -232,7 +232,7 @@ class CommitTest {
     worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.claimBatch(handoff, work);
+      HandoffLocks.acquire(handoff, work);
       Background<?> waiting = Background.start(change);
       for (int i = 0; i < 3; i++) {
         store.change(

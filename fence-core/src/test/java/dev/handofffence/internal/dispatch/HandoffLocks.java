@@ -10,7 +10,7 @@ final class HandoffLocks {
 
   private HandoffLocks() {}
 
-  static void claimBatch(CallerSession handoff, UUID work) throws SQLException {
+  static void acquire(CallerSession handoff, UUID work) throws SQLException {
     setScope(handoff);
     String key = " WHERE work_id = '" + work + "' ";
     handoff.execute("SELECT pg_advisory_xact_lock_shared(durable.epoch_lock_key())");

@@ -125,7 +125,7 @@ class LateOutcomeTest {
   void lateSuccess_doesNotOverwriteResult() throws SQLException {
     UUID work = write();
     Claim late = worker.claim(work);
-    lose(late);
+    loseLease(late);
     try (SteppedWorker next = new SteppedWorker(store)) {
       next.finish(next.claim(work), Exit.SUCCEEDED);
     }
@@ -146,7 +146,7 @@ class LateOutcomeTest {
   void lateAmbiguousOutcome_isRecordedInHistory() throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY));
     Claim claim = worker.claim(work);
-    lose(claim);
+    loseLease(claim);
     assertThat(store.state(work)).isEqualTo("suspended/reconciliation_required");
 
     assertThat(worker.finishOne(claim, Exit.UNKNOWN)).isEqualTo(NextState.LATE);
@@ -183,14 +183,15 @@ class LateOutcomeTest {
   }
 
   @Test
-  void outcomeDuringOpenHandoff_isSkippedInBatch_andBlocksAlone() throws Exception {
+  void outcomeDuringOpenHandoff_isSkippedInBatchAndBlocksWhenRecordedIndividually()
+      throws Exception {
     UUID work = write();
     Claim claim = worker.claim(work);
     UUID free = write();
     Claim other = worker.claim(free);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.claimBatch(handoff, work);
+      HandoffLocks.acquire(handoff, work);
 
       for (Exit exit : List.of(Exit.SUCCEEDED, Exit.RETRY)) {
         assertThat(worker.finish(claim, exit)).isNull();
@@ -226,7 +227,7 @@ class LateOutcomeTest {
   /** Expires the lease and lets another worker claim the job. */
   private Claim takenOver(UUID work) throws SQLException {
     Claim claim = worker.claim(work);
-    lose(claim);
+    loseLease(claim);
     try (SteppedWorker next = new SteppedWorker(store)) {
       next.claim(work);
     }
@@ -234,7 +235,7 @@ class LateOutcomeTest {
   }
 
   /** Expires the lease without an outcome. */
-  private void lose(Claim claim) throws SQLException {
+  private void loseLease(Claim claim) throws SQLException {
     store.recordHandoff(claim.workId());
     store.expireLease(claim.workId());
     worker.settleLost(List.of(claim));

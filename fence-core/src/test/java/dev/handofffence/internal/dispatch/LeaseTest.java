@@ -56,7 +56,7 @@ class LeaseTest {
 
     long nanos = worker.claimPartitionOf(work).get(0).leaseNanos();
 
-    assertThat(ask("round(extract(epoch FROM lease_expires_at - leased_at) / 60)", work))
+    assertThat(queryDispatch("round(extract(epoch FROM lease_expires_at - leased_at) / 60)", work))
         .isEqualTo("60");
     assertThat(Duration.ofNanos(nanos)).isCloseTo(HOUR, Duration.ofMinutes(1));
   }
@@ -65,12 +65,12 @@ class LeaseTest {
   void lease_isRenewed_whenAThirdOfItHasPassed() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
-    String first = ask("lease_expires_at", work);
+    String first = queryDispatch("lease_expires_at", work);
 
     worker.renew(claim);
-    assertThat(ask("lease_expires_at", work)).isEqualTo(first);
+    assertThat(queryDispatch("lease_expires_at", work)).isEqualTo(first);
 
-    leave("39 minutes", work);
+    setRemainingLease("39 minutes", work);
     assertIsRenewed(worker.renewed(claim));
   }
 
@@ -78,10 +78,10 @@ class LeaseTest {
   void lease_isRenewed_whileAHandoffTransactionIsOpen() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
-    leave("20 minutes", work);
+    setRemainingLease("20 minutes", work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.claimBatch(handoff, work);
+      HandoffLocks.acquire(handoff, work);
 
       assertIsRenewed(worker.renewed(claim));
     }
@@ -93,7 +93,7 @@ class LeaseTest {
     Claim claim = worker.claim(work);
 
     try (CallerSession handoff = CallerSession.open(store.database)) {
-      HandoffLocks.claimBatch(handoff, work);
+      HandoffLocks.acquire(handoff, work);
       store.expireLease(work);
 
       assertThat(worker.settleLost(List.of(claim))).containsOnlyNulls();
@@ -108,8 +108,8 @@ class LeaseTest {
     UUID free = write();
     Claim claim = worker.claim(work);
     Claim freeClaim = worker.claim(free);
-    leave("20 minutes", work);
-    leave("20 minutes", free);
+    setRemainingLease("20 minutes", work);
+    setRemainingLease("20 minutes", free);
 
     try (CallerSession other = CallerSession.open(store.database)) {
       HandoffLocks.setScope(other);
@@ -128,7 +128,7 @@ class LeaseTest {
   void lease_survivesACancellationThatIsNotCommittedYet(boolean isCommitted) throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
-    leave("39 minutes", work);
+    setRemainingLease("39 minutes", work);
 
     try (CallerSession application = CallerSession.open(store.database)) {
       cancel(application.connection(), work);
@@ -160,24 +160,24 @@ class LeaseTest {
   void renewal_isCappedByAttemptTimeout() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
-    leave("20 minutes", work);
+    setRemainingLease("20 minutes", work);
     store.change("dispatch", work, "leased_at = leased_at - interval '9 hours 30 minutes'");
 
     worker.renew(claim);
 
-    assertThat(ask("lease_expires_at - leased_at", work)).isEqualTo("10:00:00");
+    assertThat(queryDispatch("lease_expires_at - leased_at", work)).isEqualTo("10:00:00");
   }
 
   @Test
   void renewal_isCappedByDeadline() throws SQLException {
     UUID work = write();
     Claim claim = worker.claim(work);
-    leave("20 minutes", work);
+    setRemainingLease("20 minutes", work);
     store.change("dispatch", work, "deadline_at = clock_timestamp() + interval '30 minutes'");
 
     worker.renew(claim);
 
-    assertThat(ask("lease_expires_at = deadline_at", work)).isEqualTo("t");
+    assertThat(queryDispatch("lease_expires_at = deadline_at", work)).isEqualTo("t");
   }
 
   @Test
@@ -187,7 +187,7 @@ class LeaseTest {
 
     worker.claim(work);
 
-    assertThat(ask("lease_expires_at = deadline_at", work)).isEqualTo("t");
+    assertThat(queryDispatch("lease_expires_at = deadline_at", work)).isEqualTo("t");
   }
 
   @Test
@@ -197,7 +197,7 @@ class LeaseTest {
     store.expireLease(work);
 
     assertThat(worker.renew(claim)).isNull();
-    assertThat(ask("lease_expires_at < clock_timestamp()", work)).isEqualTo("t");
+    assertThat(queryDispatch("lease_expires_at < clock_timestamp()", work)).isEqualTo("t");
   }
 
   @Test
@@ -249,7 +249,7 @@ class LeaseTest {
     assertThat(store.queue().scope(Store.SCOPE).in(transaction).cancel(contract, key)).isPresent();
   }
 
-  private static void leave(String interval, UUID work) {
+  private static void setRemainingLease(String interval, UUID work) {
     store.change(
         "dispatch", work, "lease_expires_at = clock_timestamp() + interval '" + interval + "'");
   }
@@ -262,7 +262,7 @@ class LeaseTest {
     return Duration.ofNanos(Objects.requireNonNull(lease).remainingNanos());
   }
 
-  private static String ask(String expression, UUID work) {
+  private static String queryDispatch(String expression, UUID work) {
     return store.dispatch(work, expression);
   }
 

@@ -73,13 +73,13 @@ class OverdueTest {
     UUID work = write();
     store.change("dispatch", work, "lost_lease_count = 99");
 
-    lose(work);
+    loseLease(work);
     assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost_lease_count)"))
         .isEqualTo("0 100");
 
-    lose(work);
-    lose(work);
-    lose(work);
+    loseLease(work);
+    loseLease(work);
+    loseLease(work);
     assertThat(store.dispatch(work, "concat_ws(' ', attempt, lost_lease_count)"))
         .isEqualTo("3 100");
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
@@ -210,7 +210,7 @@ class OverdueTest {
     assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(pause);
   }
 
-  private void lose(UUID work) throws SQLException {
+  private void loseLease(UUID work) throws SQLException {
     store.makeDue(work);
     worker.claim(work);
     store.recordHandoff(work);

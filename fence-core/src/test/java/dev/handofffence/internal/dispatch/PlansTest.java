@@ -33,15 +33,16 @@ class PlansTest {
 
   private static final int OTHERS = Integer.getInteger("fence.test.pending", 100_000);
   private static final int FINISHED = Integer.getInteger("fence.test.finished", 50_000);
-  private static final int WRITTEN_TOGETHER = 500_000;
+  private static final int INSERT_BATCH_SIZE = 500_000;
   private static final int BATCH = 8;
-  private static final long AN_HOUR_OF_2026 =
+  private static final long FIXED_TIME =
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;
   private static final String LONG_AGO = "timestamptz '2026-01-01 00:00:00Z'";
 
   private final WorkContract<String, String> ours = Store.definition(ProviderSafety.IDEMPOTENT);
   private final WorkContract<String, String> others = Store.definition(ProviderSafety.IDEMPOTENT);
-  private final WorkContract<String, String> accepted = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> enqueueContract =
+      Store.definition(ProviderSafety.IDEMPOTENT);
 
   @Test
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
@@ -159,10 +160,10 @@ class PlansTest {
   }
 
   private void fill(Store store) {
-    for (int left = FINISHED; left > 0; left -= WRITTEN_TOGETHER) {
+    for (int remaining = FINISHED; remaining > 0; remaining -= INSERT_BATCH_SIZE) {
       WorkRows.of(store.database, ours)
           .in(Store.SCOPE)
-          .writeSucceeded(Math.min(left, WRITTEN_TOGETHER));
+          .writeSucceeded(Math.min(remaining, INSERT_BATCH_SIZE));
     }
     WorkRows.of(store.database, others).inScopes("'tenant-' || n % 100").write(OTHERS / 2);
     store.database.executeWithoutTriggers(
@@ -216,9 +217,9 @@ class PlansTest {
                           .formatted(ours.name()))
               .get(0)
               .partition();
-      List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, AN_HOUR_OF_2026));
+      List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, FIXED_TIME));
       List<Claim> claims = new ArrayList<>();
-      pages.put("accept", count(worker.connection, this::accept));
+      pages.put("enqueue", count(worker.connection, this::enqueue));
       pages.put("poll", count(dispatcher, () -> limit.poll(dispatcher)));
       pages.put(
           "take",
@@ -256,7 +257,7 @@ class PlansTest {
                     worker.connection,
                     () -> {
                       worker.connection.setAutoCommit(false);
-                      queue.in(worker.connection).enqueue(Store.request(accepted));
+                      queue.in(worker.connection).enqueue(Store.request(enqueueContract));
                       worker.connection.setAutoCommit(true);
                       worker.finish(worker.claim(partitions, 1, 1).get(0).claim(), Exit.SUCCEEDED);
                     }));
@@ -264,9 +265,13 @@ class PlansTest {
       return pages;
     }
 
-    private void accept() throws SQLException {
+    private void enqueue() throws SQLException {
       worker.connection.setAutoCommit(false);
-      store.queue().scope(Store.SCOPE).in(worker.connection).enqueue(Store.request(accepted));
+      store
+          .queue()
+          .scope(Store.SCOPE)
+          .in(worker.connection)
+          .enqueue(Store.request(enqueueContract));
       worker.connection.commit();
       worker.connection.setAutoCommit(true);
     }

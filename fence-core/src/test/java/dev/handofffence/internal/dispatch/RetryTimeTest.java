@@ -76,7 +76,7 @@ class RetryTimeTest {
 
   @Test
   void schedule_usesNextEntry() throws SQLException {
-    UUID work = writePlanned(0, 60, 24 * 60 * 200);
+    UUID work = insertWithRetrySchedule(0, 60, 24 * 60 * 200);
 
     failOnce(work);
 
@@ -85,7 +85,7 @@ class RetryTimeTest {
 
   @Test
   void schedule_skipsMissedEntries() throws SQLException {
-    UUID work = writePlanned(0, 60, 120, 24 * 60 * 200);
+    UUID work = insertWithRetrySchedule(0, 60, 120, 24 * 60 * 200);
     enqueuedEarlier(work, "121 minutes");
 
     failOnce(work);
@@ -95,7 +95,7 @@ class RetryTimeTest {
 
   @Test
   void schedule_usesEachEntryOnce() throws SQLException {
-    UUID work = writePlanned(0, 60, 120);
+    UUID work = insertWithRetrySchedule(0, 60, 120);
     // The second attempt is claimed before its scheduled time.
     store.change("dispatch", work, "attempt = 1");
 
@@ -106,7 +106,7 @@ class RetryTimeTest {
 
   @Test
   void exhaustedSchedule_failsJob() throws SQLException {
-    UUID work = writePlanned(0, 60, 120);
+    UUID work = insertWithRetrySchedule(0, 60, 120);
     enqueuedEarlier(work, "120 minutes 30 seconds");
 
     assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
@@ -115,7 +115,7 @@ class RetryTimeTest {
   /** The attempt may never have started, so it is repeated after the retry delay. */
   @Test
   void lostLease_doesNotConsumeScheduleEntry() throws SQLException {
-    UUID work = writePlanned(0, 60);
+    UUID work = insertWithRetrySchedule(0, 60);
     Claim lost = worker.claim(work);
     store.expireLease(work);
 
@@ -227,7 +227,7 @@ class RetryTimeTest {
     return store.write(definition(retry));
   }
 
-  private static UUID writePlanned(long... minutes) {
+  private static UUID insertWithRetrySchedule(long... minutes) {
     WorkContract<String, String> definition = definition(MINUTE);
     UUID work = store.write(definition);
     String offsets =

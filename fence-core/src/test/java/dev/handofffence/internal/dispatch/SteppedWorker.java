@@ -53,12 +53,12 @@ final class SteppedWorker implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Renews a lease; null when it is lost. */
+  /** Renews a lease, or returns null if it was lost. */
   @Nullable Lease renew(Claim claim) throws SQLException {
     return renew(List.of(claim)).get(0);
   }
 
-  /** Renews a lease that is not lost. */
+  /** Renews a lease and fails if it was lost. */
   Lease renewed(Claim claim) throws SQLException {
     return Objects.requireNonNull(renew(claim));
   }

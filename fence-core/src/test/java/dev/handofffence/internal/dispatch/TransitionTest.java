@@ -29,49 +29,49 @@ class TransitionTest {
    */
   private static final String TABLE =
       """
-      SUCCEEDED                                         -> applied    succeeded
-      PENDING                                           -> unresolved pending/awaiting_outcome
+      SUCCEEDED                                                    -> applied    succeeded
+      PENDING                                                      -> unresolved pending/awaiting_outcome
 
-      RECONCILE manual                                  -> unresolved suspended/manual_resolution
-      RECONCILE                                         -> unresolved suspended/reconciliation_required
+      RECONCILE      manual                                        -> unresolved suspended/manual_resolution
+      RECONCILE                                                    -> unresolved suspended/reconciliation_required
 
-      REJECTED PROVIDER_KEYED canceled                  -> no_effect  canceled
-      REJECTED PROVIDER_KEYED                           -> no_effect  failed
-      REJECTED no-doubt canceled                        -> no_effect  canceled
-      REJECTED no-doubt                                 -> no_effect  failed
+      REJECTED       PROVIDER_KEYED canceled                       -> no_effect  canceled
+      REJECTED       PROVIDER_KEYED                                -> no_effect  failed
+      REJECTED       unambiguous canceled                          -> no_effect  canceled
+      REJECTED       unambiguous                                   -> no_effect  failed
 
-      UNKNOWN     reconcile                           -> unresolved suspended/reconciliation_required
-      UNKNOWN     manual                              -> unresolved suspended/manual_resolution
-      UNKNOWN     not-canceled in-time attempt-left   -> unresolved ready
-      UNKNOWN                                         -> unresolved suspended/ambiguous_outcome
+      UNKNOWN        reconcile                                     -> unresolved suspended/reconciliation_required
+      UNKNOWN        manual                                        -> unresolved suspended/manual_resolution
+      UNKNOWN        not-canceled in-time attempt-left             -> unresolved ready
+      UNKNOWN                                                      -> unresolved suspended/ambiguous_outcome
 
-      LOST        reconcile                           -> unresolved suspended/reconciliation_required
-      LOST        manual                              -> unresolved suspended/manual_resolution
-      LOST        not-canceled in-time                -> unresolved ready
-      LOST                                            -> unresolved suspended/ambiguous_outcome
+      LOST           reconcile                                     -> unresolved suspended/reconciliation_required
+      LOST           manual                                        -> unresolved suspended/manual_resolution
+      LOST           not-canceled in-time                          -> unresolved ready
+      LOST                                                         -> unresolved suspended/ambiguous_outcome
 
-      RETRY       no-doubt not-canceled in-time attempt-left -> no_effect ready
-      RETRY       repeatable not-canceled in-time attempt-left -> no_effect ready
-      RETRY       no-doubt canceled                   -> no_effect  canceled
-      RETRY       no-doubt                            -> no_effect  failed
+      RETRY          unambiguous not-canceled in-time attempt-left -> no_effect ready
+      RETRY          repeatable not-canceled in-time attempt-left  -> no_effect ready
+      RETRY          unambiguous canceled                          -> no_effect  canceled
+      RETRY          unambiguous                                   -> no_effect  failed
 
-      NO_EFFECT   no-doubt canceled                   -> no_effect  canceled
-      NO_EFFECT   no-doubt                            -> no_effect  failed
+      NO_EFFECT      unambiguous canceled                          -> no_effect  canceled
+      NO_EFFECT      unambiguous                                   -> no_effect  failed
 
-      CLAIM_RELEASED no-doubt not-canceled in-time       -> no_effect  ready
-      CLAIM_RELEASED repeatable not-canceled in-time     -> no_effect  ready
-      CLAIM_RELEASED no-doubt canceled                   -> no_effect  canceled
-      CLAIM_RELEASED no-doubt                            -> no_effect  failed
+      CLAIM_RELEASED unambiguous not-canceled in-time              -> no_effect  ready
+      CLAIM_RELEASED repeatable not-canceled in-time               -> no_effect  ready
+      CLAIM_RELEASED unambiguous canceled                          -> no_effect  canceled
+      CLAIM_RELEASED unambiguous                                   -> no_effect  failed
 
-      POSTPONED   no-doubt not-canceled in-time       -> no_effect  ready
-      POSTPONED   repeatable not-canceled in-time     -> no_effect  ready
-      POSTPONED   no-doubt canceled                   -> no_effect  canceled
-      POSTPONED   no-doubt                            -> no_effect  failed
+      POSTPONED      unambiguous not-canceled in-time              -> no_effect  ready
+      POSTPONED      repeatable not-canceled in-time               -> no_effect  ready
+      POSTPONED      unambiguous canceled                          -> no_effect  canceled
+      POSTPONED      unambiguous                                   -> no_effect  failed
 
-      UNAVAILABLE no-doubt not-canceled in-time       -> no_effect  ready
-      UNAVAILABLE repeatable not-canceled in-time     -> no_effect  ready
-      UNAVAILABLE no-doubt canceled                   -> no_effect  canceled
-      UNAVAILABLE no-doubt                            -> no_effect  failed
+      UNAVAILABLE    unambiguous not-canceled in-time              -> no_effect  ready
+      UNAVAILABLE    repeatable not-canceled in-time               -> no_effect  ready
+      UNAVAILABLE    unambiguous canceled                          -> no_effect  canceled
+      UNAVAILABLE    unambiguous                                   -> no_effect  failed
 
       any         reconcile                           -> no_effect  suspended/reconciliation_required
       any         manual                              -> no_effect  suspended/manual_resolution
@@ -105,19 +105,20 @@ class TransitionTest {
   }
 
   @FunctionalInterface
-  private interface End {
+  private interface OutcomeRecorder {
     void of(SteppedWorker worker, Exit exit, List<Claim> claims) throws SQLException;
   }
 
-  private static void check(Exit exit, End end) throws SQLException {
+  private static void check(Exit exit, OutcomeRecorder recorder) throws SQLException {
     Map<Case, Claim> claims = new LinkedHashMap<>();
     try (SteppedWorker worker = new SteppedWorker(store)) {
       for (ProviderSafety safety : ProviderSafety.values()) {
         Iterator<Claim> claimed = claimBatch(worker, safety, 16).iterator();
         Case.all(exit, safety).forEach(given -> claims.put(given, claimed.next()));
       }
-      claims.forEach((given, claim) -> store.change("dispatch", claim.workId(), given.facts()));
-      end.of(worker, exit, List.copyOf(claims.values()));
+      claims.forEach(
+          (given, claim) -> store.change("dispatch", claim.workId(), given.columnValues()));
+      recorder.of(worker, exit, List.copyOf(claims.values()));
     }
 
     assertThat(claims)
@@ -166,7 +167,7 @@ class TransitionTest {
         .lines()
         .filter(Predicate.not(String::isBlank))
         .map(line -> line.split("->"))
-        .filter(line -> given.words().containsAll(List.of(line[0].trim().split(" +"))))
+        .filter(line -> given.conditions().containsAll(List.of(line[0].trim().split(" +"))))
         .findFirst()
         .map(line -> line[1].trim().replaceAll(" +", " "))
         .orElseThrow();
@@ -203,7 +204,7 @@ class TransitionTest {
     }
 
     /** Returns the table conditions that this case satisfies. */
-    List<String> words() {
+    List<String> conditions() {
       String policy =
           switch (safety) {
             case IDEMPOTENT, PROVIDER_KEYED -> "repeatable";
@@ -215,14 +216,14 @@ class TransitionTest {
           "any",
           safety.name(),
           policy,
-          isAmbiguous ? "doubt" : "no-doubt",
+          isAmbiguous ? "ambiguous" : "unambiguous",
           isCanceled ? "canceled" : "not-canceled",
           isInTime ? "in-time" : "too-late",
           hasAttempt ? "attempt-left" : "no-attempt-left");
     }
 
     /** Returns this case as dispatch column values, for a contract with three attempts. */
-    String facts() {
+    String columnValues() {
       return "ambiguous = %s, attempt = %d, cancel_requested_at = %s, deadline_at = %s"
           .formatted(
               isAmbiguous,

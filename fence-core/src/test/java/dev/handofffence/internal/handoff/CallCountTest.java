@@ -9,7 +9,7 @@ class CallCountTest {
   private final CallCount count = new CallCount();
 
   @Test
-  void thirtyCallsInATransaction_areFine_andTheNextIsOneTooMany() {
+  void thirtyFirstCallInATransaction_exceedsTheLimit() {
     for (int call = 1; call <= 30; call++) {
       assertThat(count.exceeds(7)).as("call %s", call).isFalse();
     }
@@ -17,7 +17,7 @@ class CallCountTest {
   }
 
   @Test
-  void anotherTransaction_countsAnew() {
+  void anotherTransaction_resetsTheCount() {
     for (int call = 1; call <= 60; call++) {
       assertThat(count.exceeds(call <= 30 ? 7 : 8)).as("call %s", call).isFalse();
     }

@@ -52,7 +52,7 @@ class DeadlockPairTest extends HandoffFixture {
   }
 
   @Test
-  void applicationFirstCallOfTheFence_isThe40P01OfTheFence() throws Exception {
+  void reversedLockOrder_causesADeadlockInTheFence() throws Exception {
     detectDeadlocksFirst(applicationFirst);
     applicationFirst.execute(LOCK_AUTHORITY);
     var other = Background.start(() -> handOff(fenceFirst));
@@ -67,7 +67,7 @@ class DeadlockPairTest extends HandoffFixture {
   }
 
   @Test
-  void fenceFirstCallbackThatMeetsIt_isThe40P01OfTheCallback() throws Exception {
+  void reversedLockOrderInAnotherSession_causesADeadlockInTheCallback() throws Exception {
     detectDeadlocksFirst(fenceFirst);
     int fenceBackend = fenceFirst.backend();
     applicationFirst.execute(LOCK_AUTHORITY);
@@ -98,7 +98,7 @@ class DeadlockPairTest extends HandoffFixture {
 
   /** Two handoffs and another writer contend for the same rows in the correct order. */
   @Test
-  void fenceFirstOnEverySide_neverDeadlocks() throws Exception {
+  void consistentLockOrder_neverDeadlocks() throws Exception {
     RunningJob second = RunningJob.create(database);
     AtomicInteger rounds = new AtomicInteger();
     try (CallerSession writer = openSession()) {

@@ -8,20 +8,20 @@ import org.junit.jupiter.api.Test;
 class EndpointTest {
 
   @Test
-  void url_namesItsEndpointWithTheDefaultPort() {
+  void urlWithoutPort_usesTheDefaultPort() {
     assertThat(Endpoint.of("jdbc:postgresql://db.example.org/orders?user=a&password=b"))
         .containsExactly(new Endpoint("db.example.org", 5432, "orders"));
   }
 
   @Test
-  void urlForFailover_namesAllItsEndpoints() {
+  void multiHostUrl_yieldsAllEndpoints() {
     assertThat(Endpoint.of("jdbc:postgresql://one:5433,two/orders"))
         .containsExactlyInAnyOrder(
             new Endpoint("one", 5433, "orders"), new Endpoint("two", 5432, "orders"));
   }
 
   @Test
-  void urlOfAnotherDatabase_isRefusedWithoutRepeatingIt() {
+  void urlOfAnotherDatabase_isRejectedWithoutRevealingIt() {
     assertThatThrownBy(() -> Endpoint.of("jdbc:other://secret"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("secret");

@@ -16,7 +16,7 @@ class EndpointsTest {
 
   /** Handoffs must recover from a failover without a process restart. */
   @Test
-  void dataSourceThatLeadsToAnotherServer_isRediscoveredAfterOneRefusal() throws SQLException {
+  void changedEndpoint_isRediscoveredAfterOneRefusal() throws SQLException {
     try (Store store = new Store();
         WireProxy first = store.database.proxy();
         WireProxy second = store.database.proxy()) {

@@ -29,7 +29,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @Timeout(300)
 class HandoffCommitTest {
 
-  /** Two round roundTrips for the fence and one for the callback. */
+  /** Two round trips for the fence and one for the callback. */
   private static final int ROUND_TRIPS = 3;
 
   private static Application application;
@@ -80,7 +80,7 @@ class HandoffCommitTest {
   }
 
   private static void assertTwoRoundTrips(String option) throws SQLException {
-    long toConnect = roundTrips(() -> proxied(option).getConnection().close());
+    long connectRoundTrips = roundTrips(() -> proxied(option).getConnection().close());
 
     long all =
         roundTrips(
@@ -88,7 +88,7 @@ class HandoffCommitTest {
                 assertThat(attempt(tx -> Application.record(tx, option), option).exit())
                     .isEqualTo(WorkExit.succeeded("sent")));
 
-    assertThat(all - toConnect).isEqualTo(ROUND_TRIPS);
+    assertThat(all - connectRoundTrips).isEqualTo(ROUND_TRIPS);
     assertThat(application.tables.isRecorded(option)).isTrue();
     assertThat(application.sent).hasSize(1);
   }
@@ -100,9 +100,9 @@ class HandoffCommitTest {
   /** Five statements before the callback and two after it, plus BEGIN and COMMIT. */
   @Test
   void handoff_executesNineStatements() throws SQLException {
-    long toConnect = proxy.count(() -> proxied().getConnection().close()).executes();
+    long connectRoundTrips = proxy.count(() -> proxied().getConnection().close()).executes();
 
-    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - toConnect).isEqualTo(9);
+    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectRoundTrips).isEqualTo(9);
   }
 
   @Test

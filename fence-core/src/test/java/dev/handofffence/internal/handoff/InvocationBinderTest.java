@@ -17,12 +17,12 @@ class InvocationBinderTest {
       new StoreIdentity(UUID.randomUUID(), UUID.randomUUID());
 
   @Test
-  void anApplicationsLookup_isRejected() {
+  void applicationLookup_isRejected() {
     assertRejected(MethodHandles.lookup());
   }
 
   @Test
-  void lookupThatAnApplicationHasTurnedToTheWorker_isRejected() throws Exception {
+  void forgedWorkerLookup_isRejected() throws Exception {
     Class<?> invoker = Class.forName("dev.handofffence.internal.worker.Invoker");
     assertRejected(MethodHandles.lookup().in(invoker));
     assertRejected(MethodHandles.publicLookup().in(invoker));

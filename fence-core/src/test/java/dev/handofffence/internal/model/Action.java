@@ -12,12 +12,12 @@ enum Action {
   SUCCEED(Exit.SUCCEEDED),
   FAIL_AND_RETRY(Exit.RETRY),
   FAIL(Exit.NO_EFFECT),
-  HAND_BACK(Exit.CLAIM_RELEASED),
+  RELEASE_CLAIM(Exit.CLAIM_RELEASED),
   POSTPONE(Exit.POSTPONED),
-  DECLINE(Exit.UNAVAILABLE),
-  END_UNKNOWN(Exit.UNKNOWN),
+  FAIL_TO_DECODE(Exit.UNAVAILABLE),
+  REPORT_AMBIGUOUS(Exit.UNKNOWN),
   REJECT(Exit.REJECTED),
-  END_PENDING(Exit.PENDING),
+  REPORT_PENDING(Exit.PENDING),
   /** A webhook reports a success. */
   COMPLETE,
   /** The holder of the last claim, which is no longer current, reports that nothing was sent. */
@@ -30,17 +30,17 @@ enum Action {
   REVERSE,
   RESCHEDULE,
   START_TIME_ARRIVES,
-  SETTLE_OVERDUE,
+  RECOVER_OVERDUE,
   CANCEL,
-  PROVE_APPLIED,
-  PROVE_NOT_APPLIED,
-  RUN_AGAIN,
+  RESOLVE_APPLIED,
+  RESOLVE_NOT_APPLIED,
+  OPERATOR_RETRY,
   RELEASE,
   /** Releases jobs of older epochs after a rotation without a restore. */
   RELEASE_SCOPE,
   DISABLE_SCOPE,
   ROTATE_EPOCH,
-  LEASE_ENDS,
+  LEASE_EXPIRES,
   DEADLINE_PASSES;
 
   static final String PREPARED = "prepared";
@@ -64,8 +64,8 @@ enum Action {
     return switch (this) {
       case HAND_OFF -> t.lastPermit() > 0;
       case REPORT_LATE -> t.lastPermit() > 0 && !isClaimed;
-      case LEASE_ENDS -> t.dispatch == Dispatch.LEASED && !t.leaseEnded;
-      case DEADLINE_PASSES -> !t.hasEnded() && !t.deadlinePassed;
+      case LEASE_EXPIRES -> t.dispatch == Dispatch.LEASED && !t.leaseExpired;
+      case DEADLINE_PASSES -> !t.isFinished() && !t.deadlinePassed;
       case ROTATE_EPOCH -> !t.isOfOlderEpoch();
       case DISABLE_SCOPE -> !t.scopeDisabled;
       case COMPLETE -> !t.hasSucceeded() && !t.confirmed;
@@ -113,14 +113,14 @@ enum Action {
         if (t.isFailedOrCanceled()) {
           return "conflict";
         }
-        return t.hasEnded() ? "completed" : "recorded";
+        return t.isFinished() ? "completed" : "recorded";
       }
       case REVERSE -> {
         t.conflict = true;
         return "conflict";
       }
       case START_TIME_ARRIVES -> t.beforeStartTime = false;
-      case SETTLE_OVERDUE -> {
+      case RECOVER_OVERDUE -> {
         if (!transitions.isOverdue(t)) {
           return NOTHING;
         }
@@ -131,7 +131,7 @@ enum Action {
         return state(t);
       }
       case RELEASE_SCOPE -> {
-        if (t.hasEnded() || !t.isOfOlderEpoch()) {
+        if (t.isFinished() || !t.isOfOlderEpoch()) {
           return "0";
         } else if (t.scopeDisabled) {
           return REFUSED;
@@ -145,10 +145,10 @@ enum Action {
         return isSuspended && !t.confirmed ? "1" : "0";
       }
       case ROTATE_EPOCH -> t.epoch++;
-      case LEASE_ENDS -> t.leaseEnded = true;
+      case LEASE_EXPIRES -> t.leaseExpired = true;
       case DEADLINE_PASSES -> {
         t.deadlinePassed = true;
-        t.leaseEnded = t.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
+        t.leaseExpired = t.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
       }
       default -> {
         return decide(t, transitions);
@@ -161,7 +161,7 @@ enum Action {
   private static String handOff(Tables t, Transitions transitions) {
     if (t.scopeDisabled) {
       return "scope_disabled";
-    } else if (t.hasEnded()) {
+    } else if (t.isFinished()) {
       return "work_terminal";
     } else if (t.dispatch != Dispatch.LEASED || t.isOfOlderEpoch()) {
       return "claim_lost";
@@ -169,7 +169,7 @@ enum Action {
       return "effect_confirmed";
     } else if (t.cancelRequested) {
       return "cancellation_requested";
-    } else if (t.leaseEnded) {
+    } else if (t.leaseExpired) {
       return "lease_expired";
     }
     return t.deadlinePassed ? "deadline_passed" : PREPARED;
@@ -180,8 +180,8 @@ enum Action {
         switch (this) {
           case CANCEL -> transitions.mayCancel(t);
           case RESCHEDULE -> transitions.mayReschedule(t);
-          case PROVE_APPLIED, PROVE_NOT_APPLIED -> transitions.mayProve(t);
-          case RUN_AGAIN -> transitions.mayRetry(t);
+          case RESOLVE_APPLIED, RESOLVE_NOT_APPLIED -> transitions.mayResolve(t);
+          case OPERATOR_RETRY -> transitions.mayRetry(t);
           default -> transitions.mayRelease(t);
         };
     if (!isAllowed) {
@@ -190,9 +190,9 @@ enum Action {
     switch (this) {
       case CANCEL -> transitions.cancel(t);
       case RESCHEDULE -> transitions.reschedule(t);
-      case PROVE_APPLIED -> transitions.proveApplied(t);
-      case PROVE_NOT_APPLIED -> transitions.proveNotApplied(t);
-      case RUN_AGAIN -> transitions.retry(t);
+      case RESOLVE_APPLIED -> transitions.resolveApplied(t);
+      case RESOLVE_NOT_APPLIED -> transitions.resolveNotApplied(t);
+      case OPERATOR_RETRY -> transitions.retry(t);
       default -> transitions.release(t, true);
     }
     return state(t);
@@ -202,7 +202,7 @@ enum Action {
     if (t.hasSucceeded()) {
       return "succeeded";
     }
-    Enum<?> state = t.hasEnded() ? t.work : t.dispatch;
+    Enum<?> state = t.isFinished() ? t.work : t.dispatch;
     return state.name().toLowerCase(Locale.ROOT);
   }
 }

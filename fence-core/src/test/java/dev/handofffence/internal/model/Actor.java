@@ -17,25 +17,26 @@ final class Actor {
     /** Its handoff has committed: it may send. */
     PREPARED,
     /** The executor has returned, but its outcome is not yet recorded. */
-    ENDED,
+    RETURNED,
     /** The application or an operator has read the job and is about to issue a command. */
-    DECIDES,
-    /** The application has read the row of the job, and not yet its dispatch row. */
-    READS
+    ISSUING_COMMAND,
+    /** The application has read the job's row but not yet its dispatch row. */
+    READING
   }
 
   /** The evidence for a command. */
-  enum Proof {
-    APPLIED("learns from the provider that the effect happened", "proves the effect"),
-    NOT_APPLIED("learns from the provider that there is no effect", "proves that there is none"),
+  enum Finding {
+    APPLIED("learns from the provider that the effect happened", "resolves the job as applied"),
+    NOT_APPLIED(
+        "learns from the provider that there is no effect", "resolves the job as not applied"),
     /** A retry needs no evidence. */
-    NONE("reads the job", "runs the job again");
+    NONE("reads the job", "retries the job");
 
     final String observation;
 
     final String decision;
 
-    Proof(String observation, String decision) {
+    Finding(String observation, String decision) {
       this.observation = observation;
       this.decision = decision;
     }
@@ -43,13 +44,13 @@ final class Actor {
 
   private static final Step[] STEPS = Step.values();
   private static final Exit[] EXITS = Exit.values();
-  private static final Proof[] EVIDENCE = Proof.values();
+  private static final Finding[] EVIDENCE = Finding.values();
   private static final Transaction[] TRANSACTIONS = Transaction.values();
 
   Step step = Step.IDLE;
 
   /** A transaction that relies on an unlocked read. Set only if a rule is disabled. */
-  @Nullable Transaction trusts;
+  @Nullable Transaction unlockedRead;
 
   int epoch;
 
@@ -73,7 +74,7 @@ final class Actor {
   boolean sawNoRecord;
 
   // An operator command
-  Proof evidence = Proof.NONE;
+  Finding evidence = Finding.NONE;
   int revision = -1;
 
   void visitWorker(Bits bits) {
@@ -96,14 +97,14 @@ final class Actor {
 
   private void visit(Bits bits) {
     step = bits.constant(step, STEPS, 3);
-    trusts = bits.optional(trusts, TRANSACTIONS, 4);
+    unlockedRead = bits.optional(unlockedRead, TRANSACTIONS, 4);
     epoch = bits.number(epoch, 1);
   }
 
   /** Resets everything except the epoch. */
-  void becomesIdle() {
+  void resetToIdle() {
     step = Step.IDLE;
-    trusts = null;
+    unlockedRead = null;
     generation = 0;
     exit = Exit.SUCCEEDED;
     isForgotten = false;
@@ -111,7 +112,7 @@ final class Actor {
     lostRecord = false;
     hasReported = false;
     sawNoRecord = false;
-    evidence = Proof.NONE;
+    evidence = Finding.NONE;
     revision = -1;
   }
 }

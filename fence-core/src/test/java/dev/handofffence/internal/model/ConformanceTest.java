@@ -3,18 +3,18 @@ package dev.handofffence.internal.model;
 import static dev.handofffence.internal.model.Action.CANCEL;
 import static dev.handofffence.internal.model.Action.CLAIM;
 import static dev.handofffence.internal.model.Action.HAND_OFF;
-import static dev.handofffence.internal.model.Action.LEASE_ENDS;
+import static dev.handofffence.internal.model.Action.LEASE_EXPIRES;
+import static dev.handofffence.internal.model.Action.OPERATOR_RETRY;
 import static dev.handofffence.internal.model.Action.PENDING_LATE;
-import static dev.handofffence.internal.model.Action.PROVE_NOT_APPLIED;
+import static dev.handofffence.internal.model.Action.RECOVER_OVERDUE;
 import static dev.handofffence.internal.model.Action.REJECT;
-import static dev.handofffence.internal.model.Action.RUN_AGAIN;
-import static dev.handofffence.internal.model.Action.SETTLE_OVERDUE;
+import static dev.handofffence.internal.model.Action.RESOLVE_NOT_APPLIED;
 import static dev.handofffence.internal.model.Action.SUCCEED;
 import static dev.handofffence.internal.model.Action.SUCCEED_LATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Contract.Safety;
-import dev.handofffence.internal.model.Library.Subject;
+import dev.handofffence.internal.model.Library.Job;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -37,28 +37,28 @@ class ConformanceTest {
   private static final long SEED = Long.getLong("model.seed", System.nanoTime());
 
   /** A modeled job and a real job with the same history. */
-  private record Pair(Tables tables, Subject work, List<Action> history) {}
+  private record Pair(Tables tables, Job work, List<Action> history) {}
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
-  void everyShortHistory_endsAsInTheModel(Safety safety) throws Exception {
+  void everyShortHistory_matchesTheModel(Safety safety) throws Exception {
     explore(safety, List.of(), EnumSet.allOf(Action.class), STEPS);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MANUAL_RESOLUTION")
-  void evidenceAfterALostLease_endsAsInTheModel(Safety safety) throws Exception {
+  void evidenceAfterALostLease_matchesTheModel(Safety safety) throws Exception {
     explore(
         safety,
-        List.of(CLAIM, HAND_OFF, LEASE_ENDS, SETTLE_OVERDUE),
+        List.of(CLAIM, HAND_OFF, LEASE_EXPIRES, RECOVER_OVERDUE),
         EnumSet.of(
-            PROVE_NOT_APPLIED,
+            RESOLVE_NOT_APPLIED,
             CLAIM,
             HAND_OFF,
             SUCCEED,
             REJECT,
             CANCEL,
-            RUN_AGAIN,
+            OPERATOR_RETRY,
             SUCCEED_LATE,
             PENDING_LATE),
         STEPS + 1);
@@ -72,17 +72,18 @@ class ConformanceTest {
     Set<String> reached = new HashSet<>();
     Queue<Pair> pairs = new ArrayDeque<>();
     try (Library library = new Library(contract)) {
-      Pair first = accept(library, transitions);
-      for (Action act : prefix) {
-        perform(act, first, library, transitions);
+      Pair first = enqueue(library, transitions);
+      for (Action action : prefix) {
+        perform(action, first, library, transitions);
       }
       pairs.add(first);
       while (!pairs.isEmpty()) {
         Pair from = pairs.remove();
-        for (Action act : possible(from.tables).stream().filter(actions::contains).toList()) {
-          Pair to = new Pair(from.tables.copy(), library.copy(from.work), with(from.history, act));
-          perform(act, to, library, transitions);
-          if (to.history.size() < steps && reached.add(to.tables.situation())) {
+        for (Action action : possible(from.tables).stream().filter(actions::contains).toList()) {
+          Pair to =
+              new Pair(from.tables.copy(), library.copy(from.work), with(from.history, action));
+          perform(action, to, library, transitions);
+          if (to.history.size() < steps && reached.add(to.tables.stateKey())) {
             pairs.add(to);
           }
         }
@@ -92,49 +93,51 @@ class ConformanceTest {
 
   @ParameterizedTest
   @EnumSource
-  void aLongHistory_endsAsInTheModel(Safety safety) throws Exception {
+  void longHistory_matchesTheModel(Safety safety) throws Exception {
     Random random = new Random(SEED);
     Contract contract = new Contract(safety, 3);
     Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
     try (Library library = new Library(contract)) {
-      Pair pair = accept(library, transitions);
+      Pair pair = enqueue(library, transitions);
       for (int i = 0; i < LONG; i++) {
-        List<Action> acts = possible(pair.tables);
-        Action act = acts.get(random.nextInt(acts.size()));
-        pair = new Pair(pair.tables, pair.work, with(pair.history, act));
+        List<Action> actions = possible(pair.tables);
+        Action action = actions.get(random.nextInt(actions.size()));
+        pair = new Pair(pair.tables, pair.work, with(pair.history, action));
         try {
-          perform(act, pair, library, transitions);
+          perform(action, pair, library, transitions);
         } catch (AssertionError e) {
           throw new AssertionError("-Dmodel.seed=" + SEED, e);
         }
         if (pair.tables.hasSucceeded() || pair.tables.scopeDisabled) {
-          pair = accept(library, transitions);
+          pair = enqueue(library, transitions);
         }
       }
     }
   }
 
-  private static Pair accept(Library library, Transitions transitions) {
+  private static Pair enqueue(Library library, Transitions transitions) {
     Tables tables = new Tables(200);
-    transitions.accept(tables);
-    return new Pair(tables, library.accept(), List.of());
+    transitions.enqueue(tables);
+    return new Pair(tables, library.enqueue(), List.of());
   }
 
   private static List<Action> possible(Tables tables) {
-    return EnumSet.allOf(Action.class).stream().filter(act -> act.isPossible(tables)).toList();
+    return EnumSet.allOf(Action.class).stream()
+        .filter(action -> action.isPossible(tables))
+        .toList();
   }
 
-  private static List<Action> with(List<Action> history, Action act) {
+  private static List<Action> with(List<Action> history, Action action) {
     List<Action> longer = new ArrayList<>(history);
-    longer.add(act);
+    longer.add(action);
     return longer;
   }
 
-  private static void perform(Action act, Pair pair, Library library, Transitions transitions)
+  private static void perform(Action action, Pair pair, Library library, Transitions transitions)
       throws Exception {
     String before = pair.tables.toString();
-    String answer = library.perform(act, pair.work, pair.tables.copy());
-    String expected = act.on(pair.tables, transitions);
+    String answer = library.perform(action, pair.work, pair.tables.copy());
+    String expected = action.on(pair.tables, transitions);
     assertThat(answer + ": " + library.read(pair.work))
         .as("after %s, from %s", pair.history, before)
         .isEqualTo(expected + ": " + pair.tables);

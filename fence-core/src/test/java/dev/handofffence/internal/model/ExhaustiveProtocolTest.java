@@ -1,21 +1,21 @@
 package dev.handofffence.internal.model;
 
-import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
-import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
-import static dev.handofffence.internal.model.Setup.Part.DISABLING;
-import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.FENCE;
-import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
-import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
-import static dev.handofffence.internal.model.Setup.Part.RESTORE;
-import static dev.handofffence.internal.model.Setup.Part.ROTATION;
-import static dev.handofffence.internal.model.Setup.Part.START_TIME;
+import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
+import static dev.handofffence.internal.model.Setup.Feature.DEADLINE;
+import static dev.handofffence.internal.model.Setup.Feature.DISABLING;
+import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.FENCE;
+import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
+import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Contract.Safety;
 import dev.handofffence.internal.model.Search.Result;
-import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Setup.Feature;
 import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -29,17 +29,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 1, unit = TimeUnit.DAYS)
 class ExhaustiveProtocolTest {
 
-  private static final Part[] MAIN_PARTS = {
+  private static final Feature[] MAIN_FEATURES = {
     FENCE, DEADLINE, KEY_EXPIRY, COMMANDS, DISABLING, ROTATION, FAILOVER, RESTORE
   };
 
-  static Stream<Setup> whole() {
+  static Stream<Setup> allFeatures() {
     return Stream.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)
         .flatMap(
             safety ->
                 Stream.of(
-                    Setup.of(safety, 2, 1, MAIN_PARTS),
-                    Setup.of(safety, 3, 0, MAIN_PARTS),
+                    Setup.of(safety, 2, 1, MAIN_FEATURES),
+                    Setup.of(safety, 3, 0, MAIN_FEATURES),
                     Setup.of(safety, 2, 1, FENCE, COMMANDS, FAILOVER, MISTAKES),
                     Setup.of(
                         safety,
@@ -55,10 +55,10 @@ class ExhaustiveProtocolTest {
   }
 
   @ParameterizedTest
-  @MethodSource("whole")
-  void everyInvariant_holdsWhateverHappens(Setup setup) {
+  @MethodSource("allFeatures")
+  void everyInvariant_holdsWithAllFeatures(Setup setup) {
     Result result = new Search(setup, EnumSet.allOf(Rule.class)).run(Integer.MAX_VALUE);
 
-    assertThat(result.broken()).as(result::toString).isNull();
+    assertThat(result.violated()).as(result::toString).isNull();
   }
 }

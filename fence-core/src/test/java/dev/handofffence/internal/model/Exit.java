@@ -6,8 +6,8 @@ import dev.handofffence.internal.model.Tables.Permit;
 enum Exit {
   SUCCEEDED("reports a success", Permit.APPLIED, false),
   /** No effect; the job may be retried. */
-  RETRY("reports that nothing was sent, and to try again", Permit.NO_EFFECT, false),
-  NO_EFFECT("reports that nothing was sent and nothing will be", Permit.NO_EFFECT, false),
+  RETRY("reports a retryable failure without effect", Permit.NO_EFFECT, false),
+  NO_EFFECT("reports a permanent failure without effect", Permit.NO_EFFECT, false),
   /** Never started because no slot was free. */
   CLAIM_RELEASED("releases an unstarted claim", Permit.NO_EFFECT, true),
   /** Never started because an earlier attempt is still running in the same worker. */

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Properties that must hold in every history. Each text describes a violation. */
 enum Invariant {
-  PERMIT_BEFORE_EFFECT("an effect without a permit that survives a crash"),
+  PERMIT_BEFORE_EFFECT("an effect without a durable permit"),
   NO_SECOND_EFFECT("a second effect of a job that must not be repeated"),
-  NO_EFFECT_IS_TRUE("an effect under a permit that says there is none"),
+  NO_EFFECT_IS_ACCURATE("an effect whose permit is settled as no_effect"),
   HANDOFF_IS_CURRENT("a handoff committed whose claim was no longer current"),
-  COMMITTED_IS_TRUE("an effect whose handoff is not in the ledger"),
-  ENDED_WITHOUT_EFFECT("failed or canceled, and there is an effect"),
-  SUCCEEDED_WITH_EFFECT("succeeded, and there is not one effect with one applied permit"),
+  EFFECT_HAS_COMMITTED_HANDOFF("an effect whose handoff is not in the ledger"),
+  FAILED_OR_CANCELED_HAS_NO_EFFECT("a failed or canceled job has an effect"),
+  SUCCEEDED_WITH_EFFECT("a succeeded job does not have exactly one effect and one applied permit"),
   EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
   NO_HANDOFF_AFTER_EVIDENCE("a handoff although the store was told of an effect"),
   CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),
@@ -22,28 +22,28 @@ enum Invariant {
   CLAIMED_ONLY_WHEN_DUE("a permit before the start time or after the deadline"),
   CANCELED_IS_NOT_CLAIMED("a permit of a job whose cancellation had been confirmed"),
   DISABLED_DOES_NOT_RUN("a job that can run in a disabled scope"),
-  LATE_CHANGES_NOTHING("a claim that had been taken over or settled changed the job"),
+  STALE_CLAIM_CHANGES_NOTHING("a claim that had been taken over or settled changed the job"),
   OLD_EPOCH_WRITES_NOTHING("a runtime of an old epoch changed the job"),
   GENERATION_IS_USED_ONCE("two claims were given the same lease generation"),
-  TRIED_BEFORE_GIVEN_UP("attempts exhausted although none started"),
+  ATTEMPTED_BEFORE_FAILING("attempts exhausted although none started"),
   ACKNOWLEDGED_IS_DURABLE("an acknowledged result was lost"),
-  STATE_IS_TRUE("a reader sees a success that did not happen"),
+  STATE_IS_ACCURATE("a reader sees a success that did not happen"),
   NO_DEADLOCK("two transactions can wait for each other"),
-  END_STAYS_POSSIBLE("the job can never finish");
+  JOB_CAN_FINISH("the job can never finish");
 
-  final String broken;
+  final String violated;
 
-  Invariant(String broken) {
-    this.broken = broken;
+  Invariant(String violated) {
+    this.violated = violated;
   }
 
   /** Returns the invariant that the state violates, or null. */
-  static @Nullable Invariant brokenIn(State s) {
+  static @Nullable Invariant violatedIn(State s) {
     Tables now = s.now;
-    boolean lostRetry = s.isRestored && s.wasRunAgain;
+    boolean lostRetry = s.isRestored && s.wasRetried;
     boolean isReportedUnknown = lostRetry && (now.isOfOlderEpoch() || now.markedByFailover);
     if (now.isFailedOrCanceled() && s.effects > 0 && !isReportedUnknown && !s.hasMistake) {
-      return ENDED_WITHOUT_EFFECT;
+      return FAILED_OR_CANCELED_HAS_NO_EFFECT;
     }
     if (now.isFailedOrCanceled() && s.hasEvidence && !now.conflict) {
       return CONTRADICTION_IS_REPORTED;
@@ -55,8 +55,8 @@ enum Invariant {
       return EVIDENCE_IS_KEPT;
     }
 
-    if (now.work == Work.FAILED && !s.hasBegun && !now.deadlinePassed) {
-      return TRIED_BEFORE_GIVEN_UP;
+    if (now.work == Work.FAILED && !s.hasStarted && !now.deadlinePassed) {
+      return ATTEMPTED_BEFORE_FAILING;
     }
     if (now.hasSucceeded() && (s.effects == 0 || applied(now) != 1)) {
       return SUCCEEDED_WITH_EFFECT;
@@ -68,7 +68,7 @@ enum Invariant {
     }
     boolean acknowledgmentsHold =
         (!s.ackedEnqueue || now.work != Work.ABSENT)
-            && (!s.ackedOutcome || now.hasEnded())
+            && (!s.ackedOutcome || now.isFinished())
             && (!s.ackedDisable || now.scopeDisabled)
             && (!s.ackedRotation || now.epoch > 0);
     return acknowledgmentsHold ? null : ACKNOWLEDGED_IS_DURABLE;
@@ -76,7 +76,7 @@ enum Invariant {
 
   private static boolean keepsEvidence(State s) {
     return !s.hasEvidence
-        || s.now.hasEnded()
+        || s.now.isFinished()
         || (s.reportedSuccesses == 0
             ? s.now.ambiguous
             : s.now.confirmed && s.now.dispatch == Dispatch.LEASED);

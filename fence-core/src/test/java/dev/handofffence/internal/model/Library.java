@@ -39,11 +39,11 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Does each {@link Action} with the statements of the library, on a real server. */
+/** Performs each {@link Action} with the library's SQL on a real server. */
 final class Library implements AutoCloseable {
 
   /** A job in its own scope. */
-  record Subject(String scope, UUID id) {
+  record Job(String scope, UUID id) {
 
     long scopeKey() {
       return ScopeKey.of(scope);
@@ -52,7 +52,7 @@ final class Library implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private static final Instant FAR_AWAY = Instant.parse("2200-01-01T00:00:00Z");
+  private static final Instant FAR_FUTURE = Instant.parse("2200-01-01T00:00:00Z");
 
   /** Long enough that only an explicit action expires a lease or deadline. */
   private static final Duration LONG = Duration.ofHours(1);
@@ -84,10 +84,10 @@ final class Library implements AutoCloseable {
     operator = WorkOperator.of(operators);
   }
 
-  Subject accept() {
+  Job enqueue() {
     String scope = newScope();
-    return new Subject(
-        scope, store.enqueue(scope, definition, request -> request.deadline(FAR_AWAY)));
+    return new Job(
+        scope, store.enqueue(scope, definition, request -> request.deadline(FAR_FUTURE)));
   }
 
   private String newScope() {
@@ -95,8 +95,8 @@ final class Library implements AutoCloseable {
   }
 
   /** Returns a job with the same rows in another scope. */
-  Subject copy(Subject original) {
-    Subject copy = new Subject(newScope(), UUID.randomUUID());
+  Job copy(Job original) {
+    Job copy = new Job(newScope(), UUID.randomUUID());
     String sql = "";
     for (String table :
         List.of("scope", "work", "dispatch", "permit", "handoff", "outcome", "conflict")) {
@@ -112,7 +112,7 @@ final class Library implements AutoCloseable {
   }
 
   /** Returns the job's rows in the format of {@link Tables#toString}. */
-  String read(Subject work) {
+  String read(Job work) {
     return store.database.queryValue(
         """
         SELECT concat_ws(' ',
@@ -138,11 +138,11 @@ final class Library implements AutoCloseable {
    *
    * @param t the model's state before the action
    */
-  String perform(Action act, Subject work, Tables t) throws Exception {
-    if (act.exit != null) {
-      return end(report(work, t.generation, act.exit));
+  String perform(Action action, Job work, Tables t) throws Exception {
+    if (action.exit != null) {
+      return end(report(work, t.generation, action.exit));
     }
-    switch (act) {
+    switch (action) {
       case CLAIM -> {
         return claim(work);
       }
@@ -169,13 +169,13 @@ final class Library implements AutoCloseable {
         store.change("work", work.id, "not_before = NULL");
         return "";
       }
-      case SETTLE_OVERDUE -> {
+      case RECOVER_OVERDUE -> {
         LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
         return text(lostLeases.settle(runtime, List.of(lease)).get(0));
       }
       case RELEASE_SCOPE -> {
         CommandResult released = operator.releaseAfterRotation(ofScope(work), TICKET);
-        return answer(released, Long.toString(released.changed()));
+        return describeResult(released, Long.toString(released.changed()));
       }
       case DISABLE_SCOPE -> {
         return Long.toString(operator.disableScope(work.scope, TICKET));
@@ -185,24 +185,24 @@ final class Library implements AutoCloseable {
         store.change("work", work.id, "finished_at = '2000-01-01'");
       }
       case DEADLINE_PASSES -> store.passDeadline(work.id);
-      case LEASE_ENDS -> {}
+      case LEASE_EXPIRES -> {}
       default -> {
-        return answer(decide(act, work, t), read(work).split(" ", 2)[0]);
+        return describeResult(runCommand(action, work, t), read(work).split(" ", 2)[0]);
       }
     }
-    if (t.dispatch == Dispatch.LEASED && act != Action.ROTATE_EPOCH) {
+    if (t.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
       store.expireLease(work.id);
     }
     return "";
   }
 
-  private String reportLate(Subject work, int generation, Exit exit) throws SQLException {
+  private String reportLate(Job work, int generation, Exit exit) throws SQLException {
     return text(
         OutcomeRecorder.finish(
             leases, runtime, report(work, generation, exit), UUID.randomUUID(), TIMEOUT));
   }
 
-  private String complete(Subject work, String reference, Evidence<String> evidence) {
+  private String complete(Job work, String reference, Evidence<String> evidence) {
     String key = operator.list(jobFilter(work.scope, work.id), 1).get(0).key();
     return store
         .queue(new SingleConnectionDataSource(runtime, true))
@@ -212,7 +212,7 @@ final class Library implements AutoCloseable {
         .toLowerCase(Locale.ROOT);
   }
 
-  private String appliedReference(Subject work) {
+  private String appliedReference(Job work) {
     return store.database.queryValue(
         """
         SELECT coalesce((SELECT min(reference) FROM durable.outcome WHERE scope_key = %1$d AND kind = 'applied'),
@@ -222,7 +222,7 @@ final class Library implements AutoCloseable {
   }
 
   /** Skips a retry delay, but not the wait for a start time. */
-  private String claim(Subject work) throws SQLException {
+  private String claim(Job work) throws SQLException {
     store.change(
         "dispatch",
         work.id,
@@ -241,7 +241,7 @@ final class Library implements AutoCloseable {
     return "claim %d, attempt %d".formatted(claim.leaseGeneration(), claim.attempt());
   }
 
-  private Claim claim(Subject work, int generation) {
+  private Claim claim(Job work, int generation) {
     return new Claim(work.scope, work.scopeKey(), work.id, generation, 1, owner);
   }
 
@@ -265,7 +265,7 @@ final class Library implements AutoCloseable {
     }
   }
 
-  private AttemptOutcome report(Subject work, int generation, Exit exit) {
+  private AttemptOutcome report(Job work, int generation, Exit exit) {
     Claim claim = claim(work, generation);
     if (exit == Exit.PENDING) {
       return Outcomes.pending(claim);
@@ -287,27 +287,27 @@ final class Library implements AutoCloseable {
             : next);
   }
 
-  private CommandResult decide(Action act, Subject work, Tables t) {
+  private CommandResult runCommand(Action action, Job work, Tables t) {
     WorkFilter only = jobFilter(work.scope, work.id);
     WorkFilter onRevision = only.withRevision(t.revision);
-    return switch (act) {
+    return switch (action) {
       case RESCHEDULE ->
           operator.reschedule(onRevision, Instant.now().plus(Duration.ofHours(12)), TICKET);
       case CANCEL -> operator.cancel(only, TICKET);
-      case RUN_AGAIN -> operator.retry(onRevision, TICKET);
+      case OPERATOR_RETRY -> operator.retry(onRevision, TICKET);
       case RELEASE -> operator.releaseAfterRestore(onRevision, TICKET);
-      case PROVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
-      case PROVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
-      default -> throw new IllegalArgumentException(act.name());
+      case RESOLVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
+      case RESOLVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
+      default -> throw new IllegalArgumentException(action.name());
     };
   }
 
-  private static WorkFilter ofScope(Subject work) {
+  private static WorkFilter ofScope(Job work) {
     return WorkFilter.all().withScope(work.scope);
   }
 
-  private static String answer(CommandResult decided, String done) {
-    return decided.refused().isEmpty() ? done : Action.REFUSED;
+  private static String describeResult(CommandResult commandResult, String done) {
+    return commandResult.refused().isEmpty() ? done : Action.REFUSED;
   }
 
   private static String text(@Nullable NextState next) {

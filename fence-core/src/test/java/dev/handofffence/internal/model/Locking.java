@@ -41,11 +41,11 @@ final class Locking {
 
   private List<Lock> locks(Transaction t) {
     List<Lock> locks = new ArrayList<>(t.locks);
-    if (t == Transaction.END && !rules.contains(Rule.LOCKS_IN_ONE_ORDER)) {
+    if (t == Transaction.RECORD_OUTCOME && !rules.contains(Rule.LOCKS_IN_ONE_ORDER)) {
       locks.remove(Lock.WORK);
       locks.add(Lock.WORK);
     }
-    if (!rules.contains(Rule.ENDS_LOCK_FOR_UPDATE)) {
+    if (!rules.contains(Rule.ENDING_A_CLAIM_LOCKS_FOR_UPDATE)) {
       locks.replaceAll(lock -> lock == Lock.DISPATCH ? Lock.DISPATCH_NO_KEY_UPDATE : lock);
     }
     return locks;
@@ -70,7 +70,7 @@ final class Locking {
     return wanted.stream().anyMatch(lock -> held.stream().anyMatch(lock::excludes));
   }
 
-  /** Whether each can hold a lock that the other one wants next. */
+  /** Returns whether each transaction can hold a lock that the other needs next. */
   private static boolean canDeadlock(List<Lock> one, List<Lock> other) {
     for (int i = 1; i < one.size(); i++) {
       for (int j = 1; j < other.size(); j++) {

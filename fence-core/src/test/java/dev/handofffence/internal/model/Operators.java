@@ -1,13 +1,15 @@
 package dev.handofffence.internal.model;
 
-import dev.handofffence.internal.model.Actor.Proof;
+import dev.handofffence.internal.model.Actor.Finding;
 import dev.handofffence.internal.model.Actor.Step;
-import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Setup.Feature;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Work;
 import java.util.Set;
 
-/** What an application, a reconciler and an operator do (sections 4 and 7 of the protocol). */
+/**
+ * The steps of the application, the reconciler and the operator (sections 4 and 7 of the protocol).
+ */
 final class Operators extends Steps {
 
   Operators(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
@@ -15,18 +17,18 @@ final class Operators extends Steps {
   }
 
   @Override
-  void tell() {
+  void generate() {
     switch (s.actors[State.APPLICATION].step) {
-      case DECIDES -> decide(State.APPLICATION);
-      case READS -> readDispatch();
+      case ISSUING_COMMAND -> decide(State.APPLICATION);
+      case READING -> readDispatch();
       default -> {
-        accept();
+        enqueue();
         readWork();
         queryProvider(State.APPLICATION);
         cancel();
       }
     }
-    if (s.actors[State.OPERATOR].step == Step.DECIDES) {
+    if (s.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
       decide(State.OPERATOR);
     } else {
       queryProvider(State.OPERATOR);
@@ -34,15 +36,15 @@ final class Operators extends Steps {
     }
   }
 
-  private void accept() {
+  private void enqueue() {
     transact(
         State.APPLICATION,
         Transaction.ENQUEUE,
         "enqueues the job",
         s.now.work == Work.ABSENT && !s.now.scopeDisabled,
-        (n, self) -> transitions.accept(n.now),
+        (n, self) -> transitions.enqueue(n.now),
         (n, self) -> n.ackedEnqueue = true,
-        (n, self) -> self.becomesIdle());
+        (n, self) -> self.resetToIdle());
   }
 
   private void cancel() {
@@ -51,7 +53,7 @@ final class Operators extends Steps {
         State.APPLICATION,
         Transaction.CANCEL,
         "cancels the job",
-        (setup.has(Part.COMMANDS) || s.now.scopeDisabled)
+        (setup.has(Feature.COMMANDS) || s.now.scopeDisabled)
             && transitions.mayCancel(s.now)
             && (!s.now.cancelRequested || (s.now.scopeDisabled && !s.now.ambiguous))
             && (lockRule || s.now.dispatch == Dispatch.READY),
@@ -62,7 +64,7 @@ final class Operators extends Steps {
           transitions.cancel(n.now);
         },
         (n, self) -> n.ackedCancel = true,
-        (n, self) -> self.becomesIdle());
+        (n, self) -> self.resetToIdle());
   }
 
   private void readWork() {
@@ -70,20 +72,20 @@ final class Operators extends Steps {
       move(
           State.APPLICATION,
           "reads that the job has not failed",
-          (n, self) -> self.step = Step.READS);
+          (n, self) -> self.step = Step.READING);
     }
   }
 
   private void readDispatch() {
-    boolean saysSucceeded = s.now.dispatch == Dispatch.ABSENT;
+    boolean readsAsSucceeded = s.now.dispatch == Dispatch.ABSENT;
     move(
         State.APPLICATION,
-        saysSucceeded
+        readsAsSucceeded
             ? "reads that it has no dispatch row: it succeeded"
             : "reads its dispatch row",
         (n, self) -> {
-          n.expect(!saysSucceeded || n.now.hasSucceeded(), Invariant.STATE_IS_TRUE);
-          self.becomesIdle();
+          n.expect(!readsAsSucceeded || n.now.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
+          self.resetToIdle();
         });
   }
 
@@ -92,21 +94,21 @@ final class Operators extends Steps {
         State.OPERATOR,
         Transaction.DISABLE_SCOPE,
         "disables the scope",
-        setup.has(Part.DISABLING) && !s.now.scopeDisabled,
+        setup.has(Feature.DISABLING) && !s.now.scopeDisabled,
         (n, self) -> transitions.disableScope(n.now),
         (n, self) -> n.ackedDisable = true,
-        (n, self) -> self.becomesIdle());
+        (n, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
         Transaction.ROTATE_EPOCH,
         "rotates the epoch",
-        setup.has(Part.ROTATION) && s.now.epoch == 0,
+        setup.has(Feature.ROTATION) && s.now.epoch == 0,
         (n, self) -> n.now.epoch = 1,
         (n, self) -> n.ackedRotation = true,
-        (n, self) -> self.becomesIdle());
+        (n, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
-        Transaction.DECIDE,
+        Transaction.COMMAND,
         "releases the job",
         transitions.mayRelease(s.now),
         (n, self) -> transitions.release(n.now, n.isRestored));
@@ -114,14 +116,14 @@ final class Operators extends Steps {
         State.OPERATOR,
         Transaction.CONFIRM_NO_DATA_LOSS,
         "confirms that no data was lost",
-        (s.hadLosslessFailover || setup.has(Part.MISTAKES))
+        (s.hadLosslessFailover || setup.has(Feature.MISTAKES))
             && transitions.isClearedByNoDataLoss(s.now),
         (n, self) -> {
           n.hasMistake |= !n.hadLosslessFailover;
           transitions.confirmNoDataLoss(n.now);
         });
-    if (setup.has(Part.COMMANDS) && mayRetry()) {
-      observation(State.OPERATOR, Proof.NONE);
+    if (setup.has(Feature.COMMANDS) && mayRetry()) {
+      observation(State.OPERATOR, Finding.NONE);
     }
   }
 
@@ -131,20 +133,20 @@ final class Operators extends Steps {
 
   /** Queries the provider outside a transaction, so the evidence can be stale when it is used. */
   private void queryProvider(int i) {
-    if (!transitions.mayProve(s.now)) {
+    if (!transitions.mayResolve(s.now)) {
       return;
     }
     if (s.effects > 0) {
-      observation(i, Proof.APPLIED);
+      observation(i, Finding.APPLIED);
     }
     boolean isTrue = s.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
-    if (isTrue || (setup.has(Part.MISTAKES) && !s.hasEvidence)) {
-      observation(i, Proof.NOT_APPLIED);
+    if (isTrue || (setup.has(Feature.MISTAKES) && !s.hasEvidence)) {
+      observation(i, Finding.NOT_APPLIED);
     }
   }
 
-  private void observation(int i, Proof evidence) {
-    if (s.actors[i].trusts == null) {
+  private void observation(int i, Finding evidence) {
+    if (s.actors[i].unlockedRead == null) {
       move(
           i,
           evidence.observation,
@@ -152,7 +154,7 @@ final class Operators extends Steps {
             self.epoch = n.now.epoch;
             self.revision = n.now.revision;
             self.evidence = evidence;
-            self.step = Step.DECIDES;
+            self.step = Step.ISSUING_COMMAND;
           });
     }
   }
@@ -162,7 +164,7 @@ final class Operators extends Steps {
       Step step = s.actors[i].step;
       if (step == Step.PREPARED
           || step == Step.COMMIT_UNKNOWN
-          || (step == Step.CLAIMED && !setup.has(Part.FENCE))) {
+          || (step == Step.CLAIMED && !setup.has(Feature.FENCE))) {
         return true;
       }
     }
@@ -171,29 +173,29 @@ final class Operators extends Steps {
 
   private void decide(int i) {
     Actor a = s.actors[i];
-    Proof evidence = a.evidence;
+    Finding evidence = a.evidence;
     boolean isCurrent = a.epoch == s.now.epoch && a.revision == s.now.revision;
     boolean isAllowed =
-        (isCurrent || !has(Rule.DECISION_NAMES_REVISION))
-            && (evidence == Proof.NONE ? mayRetry() : transitions.mayProve(s.now));
-    if (!isAllowed && a.trusts == null) {
-      move(i, "is refused, since the job has changed", (n, self) -> self.becomesIdle());
+        (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
+            && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(s.now));
+    if (!isAllowed && a.unlockedRead == null) {
+      move(i, "is refused, since the job has changed", (n, self) -> self.resetToIdle());
       return;
     }
     transact(
         i,
-        Transaction.DECIDE,
+        Transaction.COMMAND,
         evidence.decision,
         isAllowed,
         (n, self) -> {
           switch (evidence) {
-            case APPLIED -> transitions.proveApplied(n.now);
+            case APPLIED -> transitions.resolveApplied(n.now);
             case NOT_APPLIED -> {
-              n.hasMistake |= setup.has(Part.MISTAKES) && (s.effects > 0 || canStillSend());
-              transitions.proveNotApplied(n.now);
+              n.hasMistake |= setup.has(Feature.MISTAKES) && (s.effects > 0 || canStillSend());
+              transitions.resolveNotApplied(n.now);
             }
             case NONE -> {
-              n.wasRunAgain |= n.now.hasEnded();
+              n.wasRetried |= n.now.isFinished();
               n.wasStartedEarly |=
                   n.now.beforeStartTime
                       && n.now.dispatch == Dispatch.READY
@@ -205,9 +207,9 @@ final class Operators extends Steps {
           }
         },
         (n, self) -> {
-          n.ackedOutcome |= n.now.hasEnded();
-          self.becomesIdle();
+          n.ackedOutcome |= n.now.isFinished();
+          self.resetToIdle();
         },
-        (n, self) -> self.becomesIdle());
+        (n, self) -> self.resetToIdle());
   }
 }

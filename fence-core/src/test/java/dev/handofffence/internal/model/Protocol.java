@@ -32,7 +32,7 @@ final class Protocol {
   }
 
   /** Returns whether the job is finished, was never enqueued or has reached the claim bound. */
-  static boolean isAtEnd(Tables t) {
-    return t.work == Work.ABSENT || t.hasEnded() || !t.hasClaimsLeft();
+  static boolean isTerminal(Tables t) {
+    return t.work == Work.ABSENT || t.isFinished() || !t.hasClaimsLeft();
   }
 }

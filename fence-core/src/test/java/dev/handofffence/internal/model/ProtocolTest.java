@@ -4,17 +4,17 @@ import static dev.handofffence.internal.model.Contract.Safety.IDEMPOTENT;
 import static dev.handofffence.internal.model.Contract.Safety.MANUAL_RESOLUTION;
 import static dev.handofffence.internal.model.Contract.Safety.PROVIDER_KEYED;
 import static dev.handofffence.internal.model.Contract.Safety.RECONCILE_BEFORE_RETRY;
-import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
-import static dev.handofffence.internal.model.Setup.Part.DEADLINE;
-import static dev.handofffence.internal.model.Setup.Part.DISABLING;
-import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.FENCE;
-import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
-import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
-import static dev.handofffence.internal.model.Setup.Part.RESTORE;
-import static dev.handofffence.internal.model.Setup.Part.ROTATION;
-import static dev.handofffence.internal.model.Setup.Part.START_TIME;
+import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
+import static dev.handofffence.internal.model.Setup.Feature.DEADLINE;
+import static dev.handofffence.internal.model.Setup.Feature.DISABLING;
+import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.FENCE;
+import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
+import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.internal.model.Search.Result;
@@ -59,13 +59,13 @@ class ProtocolTest {
   void everyInvariant_holds(Setup setup) {
     Result result = new Search(setup, EnumSet.allOf(Rule.class)).run(Integer.MAX_VALUE);
 
-    assertThat(result.broken()).as(result::toString).isNull();
+    assertThat(result.violated()).as(result::toString).isNull();
   }
 
   @ParameterizedTest
   @EnumSource(Rule.class)
   void everyRule_isNeeded(Rule rule) {
-    assertThat(without(rule).broken()).as(rule.text).isNotNull();
+    assertThat(without(rule).violated()).as(rule.text).isNotNull();
   }
 
   /** Returns a counterexample for the protocol without the given rule. */
@@ -73,9 +73,9 @@ class ProtocolTest {
     Set<Rule> others = EnumSet.complementOf(EnumSet.of(rule));
     for (int limit : new int[] {3_000, 30_000}) {
       for (Setup setup :
-          small().stream().filter(each -> each.parts().containsAll(rule.needs)).toList()) {
+          small().stream().filter(each -> each.features().containsAll(rule.needs)).toList()) {
         Result result = new Search(setup, others).run(limit);
-        if (result.broken() != null) {
+        if (result.violated() != null) {
           return result;
         }
       }

@@ -1,13 +1,13 @@
 package dev.handofffence.internal.model;
 
-import static dev.handofffence.internal.model.Setup.Part.COMMANDS;
-import static dev.handofffence.internal.model.Setup.Part.FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.KEY_EXPIRY;
-import static dev.handofffence.internal.model.Setup.Part.LOSSLESS_FAILOVER;
-import static dev.handofffence.internal.model.Setup.Part.MISTAKES;
-import static dev.handofffence.internal.model.Setup.Part.RESTORE;
-import static dev.handofffence.internal.model.Setup.Part.ROTATION;
-import static dev.handofffence.internal.model.Setup.Part.START_TIME;
+import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
+import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
+import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
+import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 
 import java.util.Set;
 
@@ -17,14 +17,14 @@ enum Rule {
   EPOCH_IS_READ_UNDER_ITS_LOCK(
       "The store is read in a statement after the one that locks the epoch."),
   LOCKS_IN_ONE_ORDER("Recording an outcome locks the job before the dispatch row."),
-  ENDS_LOCK_FOR_UPDATE(
+  ENDING_A_CLAIM_LOCKS_FOR_UPDATE(
       "Everything that ends a claim or cancels a job locks the dispatch row FOR UPDATE."),
   ENQUEUE_READS_LOCKED_SCOPE("Enqueueing reads the scope while it holds its lock."),
   CLAIM_CHECKS_LOCKED_ROW("Claiming checks the dispatch row that it has locked."),
   OUTCOME_CHECKS_LOCKED_ROW("Recording an outcome checks the dispatch row that it has locked."),
   SETTLING_CHECKS_LOCKED_ROW("Settling a lost lease checks the dispatch row that it has locked."),
   CANCEL_CHECKS_LOCKED_ROW("A cancellation checks the dispatch row that it has locked."),
-  DECISION_CHECKS_LOCKED_ROW("A command checks scope and dispatch row while it holds their locks."),
+  COMMAND_CHECKS_LOCKED_ROW("A command checks scope and dispatch row while it holds their locks."),
   ENQUEUE_IS_FLUSHED("Enqueueing is flushed before it is acknowledged."),
   CLAIM_IS_FLUSHED("Claim and permit are flushed before they are acknowledged."),
   HANDOFF_IS_FLUSHED("A handoff is flushed before it is acknowledged."),
@@ -32,13 +32,13 @@ enum Rule {
   CANCEL_IS_FLUSHED("A cancellation is flushed before it is acknowledged."),
   DISABLING_IS_FLUSHED("The disabling of a scope is flushed before it is acknowledged."),
   ROTATION_IS_FLUSHED("The rotation of the epoch is flushed before it is acknowledged."),
-  DECISION_IS_FLUSHED("A command is flushed before it is acknowledged."),
+  COMMAND_IS_FLUSHED("A command is flushed before it is acknowledged."),
 
   // Section 4: job lifecycle
   PERMIT_IS_CONFIRMED("An executor runs only after the commit of its permit was confirmed."),
   CLAIM_BEFORE_DEADLINE("A job past its deadline is not claimed."),
   LATE_SUCCESS_COUNTS("A success that arrives after a takeover finishes the job."),
-  OUTCOME_NAMES_ITS_CLAIM("An outcome or release must match the exact claim."),
+  OUTCOME_MATCHES_CLAIM("An outcome or release must match the exact claim."),
   RELEASE_IS_FINAL("A released job is not started, even if the release fails to commit."),
   RELEASE_IS_FREE("Releasing a claim costs no attempt."),
   LOST_CLAIM_IS_FREE(
@@ -69,7 +69,7 @@ enum Rule {
 
   // Section 5: attempt outcomes
   EXIT_IS_CHECKED("An exit that contradicts the send is ambiguous."),
-  UNKNOWN_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
+  AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends the job where repeating is not safe."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
@@ -80,7 +80,7 @@ enum Rule {
   HANDOFF_CHECKS_CLAIM("A handoff checks the exact claim on the locked row."),
   HANDOFF_CHECKS_CANCELLATION("A handoff checks the requested cancellation on the locked row."),
   HANDOFF_CHECKS_TIME("A handoff checks lease and deadline before the callback and after it."),
-  COMMIT_IS_PROVEN("A commit counts only if its handoff record is visible."),
+  COMMIT_IS_VERIFIED("A commit counts only if its handoff record is visible."),
   RECORDED_HANDOFF_IS_AMBIGUOUS("A lost claim with a handoff record may have had an effect."),
   MISSING_RECORD_IS_NO_EFFECT("A lost claim without a handoff record needs no operator."),
   RECORD_IS_READ_AFTER_LOCK("Recovery reads the handoff record after it has locked the job."),
@@ -92,7 +92,7 @@ enum Rule {
   IDEMPOTENT_NEEDS_NO_HANDOFF("A missing handoff record proves nothing for an idempotent job."),
 
   // Section 7: operator commands and reconciliation
-  DECISION_NAMES_REVISION("A command names the epoch and the revision that it expects."),
+  COMMAND_CHECKS_REVISION("A command names the epoch and the revision that it expects."),
   NOT_APPLIED_IS_FINAL("\"Not applied\" also means that no earlier attempt can still send."),
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
@@ -118,9 +118,9 @@ enum Rule {
 
   /** The features that a counterexample needs. This only shortens the search. */
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
-  final Set<Setup.Part> needs;
+  final Set<Setup.Feature> needs;
 
-  Rule(String text, Setup.Part... needs) {
+  Rule(String text, Setup.Feature... needs) {
     this.needs = Set.of(needs);
     this.text = text;
   }

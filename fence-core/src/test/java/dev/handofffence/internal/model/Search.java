@@ -15,26 +15,26 @@ final class Search implements Steps.Sink {
    * The result of a search.
    *
    * @param states the number of visited states
-   * @param broken the violated invariant, or null
+   * @param violated the violated invariant, or null
    * @param history the counterexample
    */
-  record Result(int states, @Nullable Invariant broken, List<String> history) {
+  record Result(int states, @Nullable Invariant violated, List<String> history) {
 
     @Override
     public String toString() {
-      String verdict = broken == null ? "every promise holds" : broken.broken;
+      String verdict = violated == null ? "all invariants hold" : violated.violated;
       return "%,d states: %s%n  %s".formatted(states, verdict, String.join("\n  ", history));
     }
   }
 
   /** One step of a counterexample. */
-  private record TraceStep(int actor, String move, boolean exchangesWorkers) {
+  private record TraceStep(int actor, String move, boolean swapsWorkers) {
 
-    String by(boolean workersAreExchanged) {
+    String by(boolean workersSwapped) {
       boolean isWorker = actor >= 0 && actor < State.WORKERS;
       return actor == Steps.WORLD
           ? move
-          : NAMES[isWorker && workersAreExchanged ? 1 - actor : actor] + " " + move;
+          : NAMES[isWorker && workersSwapped ? 1 - actor : actor] + " " + move;
     }
   }
 
@@ -46,21 +46,21 @@ final class Search implements Steps.Sink {
   private final State to;
   private final long[] packed = new long[State.WORDS];
 
-  // State i is packed in a chunk; the hash table has i + 1
+  // Packed states are stored in chunks. The hash table stores each state's index plus one.
   private final List<long[]> chunks = new ArrayList<>();
   private int count;
   private int[] table = new int[1 << 16];
 
-  // The moves of state i begin at firstMove[i]; each is the state that it leads to
+  // Adjacency list: the successors of state i start at moves[firstMove[i]].
   private int[] firstMove = new int[1 << 12];
   private int[] moves = new int[1 << 14];
   private int moveCount;
 
   private int current;
-  private @Nullable Invariant broken;
+  private @Nullable Invariant violated;
 
   /** The step that violates the invariant, or null if the last state does. */
-  private @Nullable TraceStep breaking;
+  private @Nullable TraceStep violatingStep;
 
   /** The next state to reach while a counterexample is reconstructed. */
   private long @Nullable [] wanted;
@@ -77,7 +77,7 @@ final class Search implements Steps.Sink {
   Result run(int limit) {
     from.pack(packed);
     add();
-    for (current = 0; current < count && broken == null; current++) {
+    for (current = 0; current < count && violated == null; current++) {
       if (count > limit) {
         return new Result(count, null, List.of());
       }
@@ -87,36 +87,36 @@ final class Search implements Steps.Sink {
       firstMove[current] = moveCount;
       read(current, from);
       protocol.from(from);
-      if (broken == null && protocol.canDeadlock()) {
-        broken = Invariant.NO_DEADLOCK;
+      if (violated == null && protocol.canDeadlock()) {
+        violated = Invariant.NO_DEADLOCK;
       }
     }
     firstMove[current] = moveCount;
     int last = current - 1;
-    if (broken == null) {
-      last = withoutEnd();
-      broken = last < 0 ? null : Invariant.END_STAYS_POSSIBLE;
+    if (violated == null) {
+      last = findStuckState();
+      violated = last < 0 ? null : Invariant.JOB_CAN_FINISH;
     }
-    return new Result(count, broken, broken == null ? List.of() : history(last));
+    return new Result(count, violated, violated == null ? List.of() : history(last));
   }
 
   @Override
-  public void onStep(int actor, String what, String how, Steps.Change change) {
-    if (broken != null && wanted == null) {
+  public void onStep(int actor, String description, String suffix, Steps.Change change) {
+    if (violated != null && wanted == null) {
       return;
     }
     read(current, to);
     change.on(to, to.actors[Math.max(actor, 0)]);
-    boolean exchangesWorkers = to.pack(packed);
+    boolean swapsWorkers = to.pack(packed);
     if (wanted != null) {
       if (Arrays.equals(packed, wanted)) {
-        found = new TraceStep(actor, what + how, exchangesWorkers);
+        found = new TraceStep(actor, description + suffix, swapsWorkers);
       }
       return;
     }
-    broken = to.broken == null ? Invariant.brokenIn(to) : to.broken;
-    if (broken != null) {
-      breaking = new TraceStep(actor, what + how, false);
+    violated = to.violated == null ? Invariant.violatedIn(to) : to.violated;
+    if (violated != null) {
+      violatingStep = new TraceStep(actor, description + suffix, false);
       return;
     }
     if (moveCount == moves.length) {
@@ -126,11 +126,11 @@ final class Search implements Steps.Sink {
   }
 
   /** Returns the nearest state from which the job cannot finish, or -1. */
-  private int withoutEnd() {
+  private int findStuckState() {
     boolean[] ends = new boolean[count];
     for (int i = 0; i < count; i++) {
       read(i, from);
-      ends[i] = Protocol.isAtEnd(from.now);
+      ends[i] = Protocol.isTerminal(from.now);
     }
     boolean changes = true;
     while (changes) {
@@ -153,37 +153,37 @@ final class Search implements Steps.Sink {
   /** Describes the steps to a state, followed by the violating step. */
   private List<String> history(int last) {
     List<String> history = new ArrayList<>();
-    boolean workersAreExchanged = false;
-    for (int next : wayTo(last)) {
+    boolean workersSwapped = false;
+    for (int next : pathTo(last)) {
       wanted = words(next);
       read(current, from);
       protocol.from(from);
       if (found != null) {
-        history.add(found.by(workersAreExchanged));
-        workersAreExchanged ^= found.exchangesWorkers;
+        history.add(found.by(workersSwapped));
+        workersSwapped ^= found.swapsWorkers;
       }
       current = next;
     }
-    if (breaking != null) {
-      history.add(breaking.by(workersAreExchanged));
+    if (violatingStep != null) {
+      history.add(violatingStep.by(workersSwapped));
     }
     return history;
   }
 
   /** Returns the path to a state, excluding the initial state, and resets to the initial state. */
-  private Deque<Integer> wayTo(int last) {
+  private Deque<Integer> pathTo(int last) {
     int[] before = new int[count];
     for (int i = current - 1; i >= 0; i--) {
       for (int m = firstMove[i]; m < firstMove[i + 1]; m++) {
         before[moves[m]] = i;
       }
     }
-    Deque<Integer> way = new ArrayDeque<>();
+    Deque<Integer> path = new ArrayDeque<>();
     for (int i = last; i > 0; i = before[i]) {
-      way.addFirst(i);
+      path.addFirst(i);
     }
     current = 0;
-    return way;
+    return path;
   }
 
   private void read(int index, State into) {

@@ -9,10 +9,10 @@ import java.util.Set;
  * @param claims the maximum number of claims
  * @param faults the maximum number of lost responses, worker crashes and server crashes
  */
-record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
+record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
 
   /** Optional features of the model. */
-  enum Part {
+  enum Feature {
     /** The executor calls the fence before it sends. */
     FENCE,
     /** The job has a deadline, which may pass. */
@@ -37,18 +37,18 @@ record Setup(Contract contract, int claims, int faults, Set<Part> parts) {
     RESTORE
   }
 
-  static Setup of(Contract.Safety safety, int claims, int faults, Part... parts) {
-    Set<Part> set = EnumSet.noneOf(Part.class);
-    set.addAll(Set.of(parts));
+  static Setup of(Contract.Safety safety, int claims, int faults, Feature... features) {
+    Set<Feature> set = EnumSet.noneOf(Feature.class);
+    set.addAll(Set.of(features));
     return new Setup(new Contract(safety, 2), claims, faults, set);
   }
 
-  boolean has(Part part) {
-    return parts.contains(part);
+  boolean has(Feature feature) {
+    return features.contains(feature);
   }
 
   @Override
   public String toString() {
-    return "%s, %d claims, %d faults, %s".formatted(contract.safety(), claims, faults, parts);
+    return "%s, %d claims, %d faults, %s".formatted(contract.safety(), claims, faults, features);
   }
 }

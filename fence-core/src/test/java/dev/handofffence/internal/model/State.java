@@ -33,10 +33,10 @@ final class State {
   int ackedGenerations;
 
   /** Whether any executor has run. */
-  boolean hasBegun;
+  boolean hasStarted;
 
   /** Whether an operator retried the job after it failed or was canceled. */
-  boolean wasRunAgain;
+  boolean wasRetried;
 
   /** Whether an operator retried the job while it was ready, which discards its start time. */
   boolean wasStartedEarly;
@@ -55,14 +55,14 @@ final class State {
   int faultsLeft;
 
   /** The invariant that the last step violated. Not part of the packed state. */
-  @Nullable Invariant broken;
+  @Nullable Invariant violated;
 
   private final Bits bits = new Bits();
 
   State(Setup setup) {
     now = new Tables(setup.claims());
     faultsLeft = setup.faults();
-    now.beforeStartTime = setup.has(Setup.Part.START_TIME);
+    now.beforeStartTime = setup.has(Setup.Feature.START_TIME);
     flush();
   }
 
@@ -89,11 +89,11 @@ final class State {
     words[1] = flushed;
     long first = packWorker(0);
     long second = packWorker(1);
-    boolean exchangesWorkers = first > second;
-    words[2] = exchangesWorkers ? second << 32 | first : first << 32 | second;
+    boolean swapsWorkers = first > second;
+    words[2] = swapsWorkers ? second << 32 | first : first << 32 | second;
     visitOthers(bits.pack());
     words[3] = bits.packed();
-    return exchangesWorkers;
+    return swapsWorkers;
   }
 
   private long packWorker(int worker) {
@@ -104,19 +104,19 @@ final class State {
   void unpack(long[] from, int offset) {
     now.revision = 0;
     now.lost = 0;
-    now.declined = 0;
+    now.decodeFailures = 0;
     unpackTables(from[offset]);
     flushed = from[offset + 1];
     actors[0].visitWorker(bits.unpack(from[offset + 2] >>> 32));
     actors[1].visitWorker(bits.unpack(from[offset + 2]));
     visitOthers(bits.unpack(from[offset + 3]));
-    broken = null;
+    violated = null;
   }
 
   private void visitOthers(Bits visited) {
     actors[APPLICATION].visitOperator(visited, now.revision);
     actors[OPERATOR].visitOperator(visited, now.revision);
-    now.leaseEnded = visited.flag(now.leaseEnded);
+    now.leaseExpired = visited.flag(now.leaseExpired);
     now.deadlinePassed = visited.flag(now.deadlinePassed);
     now.windowPassed = visited.flag(now.windowPassed);
     effects = visited.number(effects, 2);
@@ -126,8 +126,8 @@ final class State {
     ackedDisable = visited.flag(ackedDisable);
     ackedRotation = visited.flag(ackedRotation);
     ackedGenerations = visited.number(ackedGenerations, now.permits.length);
-    hasBegun = visited.flag(hasBegun);
-    wasRunAgain = visited.flag(wasRunAgain);
+    hasStarted = visited.flag(hasStarted);
+    wasRetried = visited.flag(wasRetried);
     isRestored = visited.flag(isRestored);
     hadLosslessFailover = visited.flag(hadLosslessFailover);
     now.beforeStartTime = visited.flag(now.beforeStartTime);
@@ -140,8 +140,8 @@ final class State {
 
   /** Records a violation unless the condition holds. */
   void expect(boolean holds, Invariant invariant) {
-    if (!holds && broken == null) {
-      broken = invariant;
+    if (!holds && violated == null) {
+      violated = invariant;
     }
   }
 }

@@ -20,7 +20,7 @@ abstract class Steps {
   /** Receives each step that is possible in a state. */
   interface Sink {
 
-    void onStep(int actor, String what, String how, Change change);
+    void onStep(int actor, String description, String suffix, Change change);
   }
 
   final Setup setup;
@@ -44,26 +44,26 @@ abstract class Steps {
 
   final void from(State state) {
     s = state;
-    tell();
+    generate();
   }
 
-  abstract void tell();
+  abstract void generate();
 
   final boolean has(Rule rule) {
     return rules.contains(rule);
   }
 
-  final void move(int actor, String what, Change change) {
-    sink.onStep(actor, what, "", change);
+  final void move(int actor, String description, Change change) {
+    sink.onStep(actor, description, "", change);
   }
 
   /** Adds a step that counts toward the fault bound. */
-  final void fault(int actor, String what, String how, Change change) {
+  final void fault(int actor, String description, String suffix, Change change) {
     if (s.faultsLeft > 0) {
       sink.onStep(
           actor,
-          what,
-          how,
+          description,
+          suffix,
           (n, self) -> {
             n.faultsLeft--;
             change.on(n, self);
@@ -72,9 +72,10 @@ abstract class Steps {
   }
 
   /** Adds a transaction after which the actor is idle, whether or not it commits. */
-  final void transact(int actor, Transaction t, String what, boolean isAllowed, Change writes) {
-    Change after = (n, self) -> self.becomesIdle();
-    transact(actor, t, what, isAllowed, writes, after, after);
+  final void transact(
+      int actor, Transaction t, String description, boolean isAllowed, Change writes) {
+    Change after = (n, self) -> self.resetToIdle();
+    transact(actor, t, description, isAllowed, writes, after, after);
   }
 
   /**
@@ -87,19 +88,19 @@ abstract class Steps {
   final void transact(
       int actor,
       Transaction t,
-      String what,
+      String description,
       boolean isAllowed,
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
-    Transaction trusted = s.actors[actor].trusts;
-    if (trusted == null && isAllowed && t.lockRule != null && !has(t.lockRule)) {
-      move(actor, "reads without locking", (n, self) -> self.trusts = t);
-    } else if (trusted == t && t != Transaction.ENQUEUE && s.now.dispatch == Dispatch.ABSENT) {
-      move(actor, "finds no row any more", (n, self) -> self.becomesIdle());
-    } else if (trusted == t || (trusted == null && isAllowed)) {
+    Transaction unlockedRead = s.actors[actor].unlockedRead;
+    if (unlockedRead == null && isAllowed && t.lockRule != null && !has(t.lockRule)) {
+      move(actor, "reads without locking", (n, self) -> self.unlockedRead = t);
+    } else if (unlockedRead == t && t != Transaction.ENQUEUE && s.now.dispatch == Dispatch.ABSENT) {
+      move(actor, "finds that the row was deleted", (n, self) -> self.resetToIdle());
+    } else if (unlockedRead == t || (unlockedRead == null && isAllowed)) {
       if (locking.begin(actor, t, s)) {
-        commit(actor, t, what, writes, acknowledged, unacknowledged);
+        commit(actor, t, description, writes, acknowledged, unacknowledged);
       }
     }
   }
@@ -112,7 +113,7 @@ abstract class Steps {
   final void commit(
       int actor,
       Transaction t,
-      String what,
+      String description,
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
@@ -120,14 +121,18 @@ abstract class Steps {
     Change committed =
         (n, self) -> {
           writes.on(n, self);
-          self.trusts = null;
+          self.unlockedRead = null;
           if (isFlushed) {
             n.flush();
           }
         };
-    move(actor, what, then(committed, acknowledged));
-    fault(actor, what, ", but the commit is not acknowledged", then(committed, unacknowledged));
-    fault(actor, what, ", but the commit is lost", unacknowledged);
+    move(actor, description, then(committed, acknowledged));
+    fault(
+        actor,
+        description,
+        ", but the commit is not acknowledged",
+        then(committed, unacknowledged));
+    fault(actor, description, ", but the commit is lost", unacknowledged);
   }
 
   private static Change then(Change first, Change second) {

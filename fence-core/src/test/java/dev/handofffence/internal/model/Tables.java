@@ -7,7 +7,7 @@ import java.util.StringJoiner;
 /** The rows of the modeled job, its scope and the store. */
 final class Tables {
 
-  /** The row of {@code work}. A success is not written there: the dispatch row is gone. */
+  /** The {@code work} row. Success is not stored; a missing dispatch row implies it. */
   enum Work {
     ABSENT,
     ENQUEUED,
@@ -59,11 +59,11 @@ final class Tables {
   int generation;
   int attempt;
 
-  /** The highest number of an attempt that any claim had. */
+  /** The highest attempt number of any claim. */
   int lastAttempt;
 
   int lost;
-  int declined;
+  int decodeFailures;
   boolean cancelRequested;
   boolean ambiguous;
 
@@ -93,7 +93,7 @@ final class Tables {
   boolean keyRejected;
 
   /** Expiry depends on time, so it is not stored and survives a crash. */
-  boolean leaseEnded;
+  boolean leaseExpired;
 
   boolean deadlinePassed;
   boolean windowPassed;
@@ -133,7 +133,7 @@ final class Tables {
     copy.attempt = attempt;
     copy.lastAttempt = lastAttempt;
     copy.lost = lost;
-    copy.declined = declined;
+    copy.decodeFailures = decodeFailures;
     copy.cancelRequested = cancelRequested;
     copy.ambiguous = ambiguous;
     copy.confirmed = confirmed;
@@ -146,7 +146,7 @@ final class Tables {
     copy.beforeStartTime = beforeStartTime;
     copy.unreported = unreported;
     copy.keyRejected = keyRejected;
-    copy.leaseEnded = leaseEnded;
+    copy.leaseExpired = leaseExpired;
     copy.deadlinePassed = deadlinePassed;
     copy.ledger = ledger;
     copy.windowPassed = windowPassed;
@@ -190,7 +190,7 @@ final class Tables {
     return work == Work.ENQUEUED && dispatch == Dispatch.ABSENT;
   }
 
-  boolean hasEnded() {
+  boolean isFinished() {
     return work != Work.ABSENT && dispatch == Dispatch.ABSENT;
   }
 
@@ -206,7 +206,7 @@ final class Tables {
     return dispatchEpoch != epoch;
   }
 
-  /** Whether the dispatch row names the claim of a worker. */
+  /** Returns whether the dispatch row matches the worker's claim. */
   boolean isLeasedTo(Actor worker) {
     return dispatch == Dispatch.LEASED && epoch == worker.epoch && generation == worker.generation;
   }
@@ -217,7 +217,7 @@ final class Tables {
         && !worker.isLost
         && !cancelRequested
         && !scopeDisabled
-        && !leaseEnded
+        && !leaseExpired
         && !deadlinePassed;
   }
 
@@ -252,12 +252,12 @@ final class Tables {
   @Override
   public String toString() {
     StringJoiner text = new StringJoiner(" ");
-    if (hasEnded()) {
+    if (isFinished()) {
       text.add(hasSucceeded() ? "succeeded" : "%s revision %d".formatted(work, revision));
     } else {
       text.add(dispatch + (reason == Reason.NONE ? "" : " " + reason));
       text.add("revision %d claim %d".formatted(revision, generation));
-      text.add("attempt %d lost %d declined %d".formatted(attempt, lost, declined));
+      text.add("attempt %d lost %d declined %d".formatted(attempt, lost, decodeFailures));
       text.add(
           "old %s canceled %s ambiguous %s"
               .formatted(isOfOlderEpoch(), cancelRequested, ambiguous));
@@ -272,7 +272,7 @@ final class Tables {
   }
 
   /** Returns a key that is equal for states with the same future behavior. */
-  String situation() {
+  String stateKey() {
     String rows = toString().replaceFirst(" revision \\d+", "");
     return rows
         + unreported
@@ -281,7 +281,7 @@ final class Tables {
         + attemptSucceeded
         + hasHandoff()
         + confirmed
-        + leaseEnded
+        + leaseExpired
         + deadlinePassed
         + scopeDisabled;
   }

@@ -33,7 +33,7 @@ final class Transitions {
     this.rules = rules;
   }
 
-  void accept(Tables t) {
+  void enqueue(Tables t) {
     t.work = Work.ENQUEUED;
     t.dispatch = READY;
     t.dispatchEpoch = t.epoch;
@@ -52,7 +52,7 @@ final class Transitions {
 
   void claim(Tables t) {
     t.dispatch = LEASED;
-    t.leaseEnded = false;
+    t.leaseExpired = false;
     t.attempt++;
     t.lastAttempt = Math.max(t.attempt, t.lastAttempt);
     t.generation++;
@@ -60,7 +60,7 @@ final class Transitions {
     t.permits[t.generation] = Permit.ADMITTED;
   }
 
-  /** Ends the claim that the dispatch row names. */
+  /** Ends the current claim. */
   void end(Tables t, Exit exit) {
 
     Permit permit = exit.permit;
@@ -74,22 +74,22 @@ final class Transitions {
       return;
     } else if (t.confirmed) {
       t.conflict |= exit == Exit.REJECTED;
-      proveApplied(t);
+      resolveApplied(t);
       return;
     }
     boolean isLost = exit == Exit.LOST && t.lost < MAX_LOST_LEASES && has(Rule.LOST_CLAIM_IS_FREE);
-    boolean isBack = exit.isRelease && has(Rule.RELEASE_IS_FREE);
-    t.attempt -= isLost || isBack ? 1 : 0;
+    boolean isReleased = exit.isRelease && has(Rule.RELEASE_IS_FREE);
+    t.attempt -= isLost || isReleased ? 1 : 0;
     t.lost += isLost ? 1 : 0;
-    t.declined = exit == Exit.UNAVAILABLE ? t.declined + 1 : 0;
+    t.decodeFailures = exit == Exit.UNAVAILABLE ? t.decodeFailures + 1 : 0;
     t.ambiguous = permit == Permit.UNRESOLVED || (t.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
     if (exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED) {
-      refuteAll(t);
+      settleAllAsNoEffect(t);
     }
     if (exit == Exit.PENDING) {
       writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
     } else {
-      follow(t, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
+      applyTransition(t, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
     }
     t.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
   }
@@ -136,7 +136,7 @@ final class Transitions {
     }
     t.confirmed |= exit == Exit.SUCCEEDED;
     t.latePending |= exit == Exit.PENDING;
-    if (t.hasEnded()) {
+    if (t.isFinished()) {
       return;
     }
     t.ambiguous = true;
@@ -145,15 +145,15 @@ final class Transitions {
       t.permits[generation] = Permit.UNRESOLVED;
     }
     if (t.dispatch != LEASED && t.confirmed) {
-      proveApplied(t);
+      resolveApplied(t);
     } else if (t.dispatch != LEASED) {
-      takeOver(t, true);
-      t.declined = 0;
+      moveToActiveEpoch(t, true);
+      t.decodeFailures = 0;
       writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
     }
   }
 
-  private static void refuteAll(Tables t) {
+  private static void settleAllAsNoEffect(Tables t) {
     for (int g = 1; g <= t.generation; g++) {
       if (t.permits[g] == Permit.UNRESOLVED) {
         t.permits[g] = Permit.NO_EFFECT;
@@ -178,7 +178,7 @@ final class Transitions {
   /** Returns whether the job needs recovery by a worker. */
   boolean isOverdue(Tables t) {
     return !t.isOfOlderEpoch()
-        && ((t.dispatch == LEASED && t.leaseEnded)
+        && ((t.dispatch == LEASED && t.leaseExpired)
             || (t.dispatch == READY && (t.deadlinePassed || missesWindow(t))));
   }
 
@@ -186,14 +186,14 @@ final class Transitions {
     if (t.dispatch == LEASED) {
       end(t, Exit.LOST);
     } else {
-      t.declined = 0;
-      follow(t, true);
+      t.decodeFailures = 0;
+      applyTransition(t, true);
     }
   }
 
   /** Marks a job that could have run. */
   void recoverFromFailover(Tables t) {
-    if (t.hasEnded()) {
+    if (t.isFinished()) {
       t.markedByFailover = true;
     } else if (!t.isScheduled() && !t.scopeDisabled && has(Rule.FAILOVER_MARKS_DUE_JOBS)) {
       markAmbiguous(t);
@@ -253,7 +253,7 @@ final class Transitions {
 
   void cancel(Tables t) {
     t.cancelRequested = true;
-    takeOver(t, true);
+    moveToActiveEpoch(t, true);
     if (t.dispatch == LEASED || t.reason == Reason.AWAITING_OUTCOME) {
       t.revision++;
     } else {
@@ -288,7 +288,7 @@ final class Transitions {
    * @param isRestored whether the store was restored and may have lost an effect
    */
   void release(Tables t, boolean isRestored) {
-    takeOver(t, isRestored);
+    moveToActiveEpoch(t, isRestored);
     if (t.dispatch == READY || t.reason == Reason.CONTRACT_UNAVAILABLE) {
       decide(t, true);
     } else {
@@ -297,12 +297,12 @@ final class Transitions {
   }
 
   /** Returns whether the job can be resolved. */
-  boolean mayProve(Tables t) {
+  boolean mayResolve(Tables t) {
     return isAmbiguous(t) && (t.dispatch == SUSPENDED || t.dispatch == READY);
   }
 
   /** Records the effect on the last unresolved permit, or on a new one. */
-  void proveApplied(Tables t) {
+  void resolveApplied(Tables t) {
     int g = t.generation;
     while (g > 0 && t.permits[g] != Permit.UNRESOLVED) {
       g--;
@@ -311,13 +311,13 @@ final class Transitions {
     removeDispatch(t);
   }
 
-  /** No effect happened, and none can happen any more. */
-  void proveNotApplied(Tables t) {
+  /** Records that the effect did not happen and can no longer happen. */
+  void resolveNotApplied(Tables t) {
     t.windowPassed = false;
-    refuteAll(t);
+    settleAllAsNoEffect(t);
     t.dispatchEpoch = t.epoch;
     if (contract.safety() == Safety.MANUAL_RESOLUTION && !t.scopeDisabled && !t.cancelRequested) {
-      t.declined = 0;
+      t.decodeFailures = 0;
       writeDispatch(t, SUSPENDED, Reason.MANUAL_RESOLUTION);
     } else {
       decide(t, true);
@@ -348,7 +348,7 @@ final class Transitions {
       t.keyRejected = false;
       t.generation = has(Rule.RETRY_KEEPS_GENERATION) ? t.lastPermit() + 1 : 0;
     }
-    takeOver(t, true);
+    moveToActiveEpoch(t, true);
     t.attempt = Math.min(t.attempt, contract.attempts() - 1);
     if (has(Rule.RETRY_ONLY_IF_SAFE)) {
       decide(t, true);
@@ -358,7 +358,7 @@ final class Transitions {
   }
 
   /** Moves the job to the active epoch. */
-  private void takeOver(Tables t, boolean isRestored) {
+  private void moveToActiveEpoch(Tables t, boolean isRestored) {
     t.ambiguous |= isRestored && t.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS);
     t.dispatchEpoch = t.epoch;
   }
@@ -368,22 +368,22 @@ final class Transitions {
     return t.ambiguous || (t.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));
   }
 
-  private void decide(Tables t, boolean wantsMore) {
-    t.declined = 0;
-    follow(t, wantsMore);
+  private void decide(Tables t, boolean wantsRetry) {
+    t.decodeFailures = 0;
+    applyTransition(t, wantsRetry);
   }
 
   /** Applies the first matching transition of protocol section 5. */
-  private void follow(Tables t, boolean wantsMore) {
-    boolean hasMore = t.attempt < contract.attempts() && !t.deadlinePassed && !t.cancelRequested;
-    boolean isSafe = !t.ambiguous || contract.repeats() || !has(Rule.UNKNOWN_IS_SUSPENDED);
+  private void applyTransition(Tables t, boolean wantsRetry) {
+    boolean canRetry = t.attempt < contract.attempts() && !t.deadlinePassed && !t.cancelRequested;
+    boolean isSafe = !t.ambiguous || contract.repeats() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
     if (t.scopeDisabled && !t.cancelRequested) {
       writeDispatch(t, SUSPENDED, Reason.SCOPE_DISABLED);
-    } else if (t.declined >= MAX_DECODE_FAILURES && !t.cancelRequested) {
+    } else if (t.decodeFailures >= MAX_DECODE_FAILURES && !t.cancelRequested) {
       writeDispatch(t, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
     } else if (missesWindow(t)) {
       writeDispatch(t, SUSPENDED, Reason.RECONCILIATION_REQUIRED);
-    } else if (wantsMore && hasMore && isSafe) {
+    } else if (wantsRetry && canRetry && isSafe) {
       writeDispatch(t, READY, Reason.NONE);
     } else if (t.ambiguous) {
       writeDispatch(t, SUSPENDED, contract.safety().suspends);
@@ -397,7 +397,7 @@ final class Transitions {
     t.hasStartTime &= state != SUSPENDED || has(Rule.SUSPENSION_KEEPS_START_TIME);
     t.dispatch = state;
     t.reason = reason;
-    t.leaseEnded = false;
+    t.leaseExpired = false;
     t.revision++;
   }
 
@@ -406,7 +406,7 @@ final class Transitions {
     t.generation = 0;
     t.attempt = 0;
     t.lost = 0;
-    t.declined = 0;
+    t.decodeFailures = 0;
     t.cancelRequested = false;
     t.confirmed = false;
     t.latePending = false;

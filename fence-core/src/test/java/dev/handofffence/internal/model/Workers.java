@@ -1,12 +1,12 @@
 package dev.handofffence.internal.model;
 
 import dev.handofffence.internal.model.Actor.Step;
-import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Setup.Feature;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import java.util.Set;
 
-/** What workers and their executors do (sections 4 to 6 of the protocol). */
+/** The steps of workers and their executors (sections 4 to 6 of the protocol). */
 final class Workers extends Steps {
 
   Workers(Setup setup, Set<Rule> rules, Locking locking, Sink sink) {
@@ -14,7 +14,7 @@ final class Workers extends Steps {
   }
 
   @Override
-  void tell() {
+  void generate() {
     for (int i = 0; i < State.WORKERS; i++) {
       switch (s.actors[i].step) {
         case CLAIMED -> {
@@ -22,9 +22,9 @@ final class Workers extends Steps {
           releaseClaim(i);
         }
         case IN_HANDOFF -> decideHandoff(i);
-        case COMMIT_UNKNOWN -> askForCommit(i);
+        case COMMIT_UNKNOWN -> verifyCommit(i);
         case PREPARED -> send(i);
-        case ENDED -> report(i);
+        case RETURNED -> report(i);
         default -> {
           claim(i);
           settleOverdue(i);
@@ -34,20 +34,21 @@ final class Workers extends Steps {
   }
 
   private void claim(int i) {
-    // Without the rule, the worker may have found its own epoch before the rotation.
-    boolean isOurs = isOurs(i) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
+    // Without this rule, the worker may have read the epoch before the rotation.
+    boolean isActiveEpoch = isActiveEpoch(i) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
     transact(
         i,
         Transaction.CLAIM,
         "claims the job",
-        isOurs && transitions.mayClaim(s.now, s.actors[i].epoch) && s.now.hasClaimsLeft(),
+        isActiveEpoch && transitions.mayClaim(s.now, s.actors[i].epoch) && s.now.hasClaimsLeft(),
         (n, self) -> {
           n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           n.expect(!n.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
           n.expect(!n.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
           n.expect(!n.now.beforeStartTime || n.wasStartedEarly, Invariant.CLAIMED_ONLY_WHEN_DUE);
           transitions.claim(n.now);
-          if (!setup.has(Part.FENCE) && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
+          if (!setup.has(Feature.FENCE)
+              && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
             n.now.ledger |= 1 << n.now.generation; // the handoff is not a separate step
           }
         },
@@ -77,9 +78,9 @@ final class Workers extends Steps {
     }
     transact(
         i,
-        Transaction.SETTLE_OVERDUE,
-        "settles the job, which is overdue",
-        isOurs(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
+        Transaction.RECOVER_OVERDUE,
+        "recovers the overdue job",
+        isActiveEpoch(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
         (n, self) -> {
           n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           boolean mayHaveSent =
@@ -95,10 +96,10 @@ final class Workers extends Steps {
   }
 
   private void start(int i) {
-    if (!setup.has(Part.FENCE)) {
+    if (!setup.has(Feature.FENCE)) {
       send(i);
     } else if (locks(i, Transaction.HANDOFF)) {
-      if (isOurs(i) && mayHandOff(s.actors[i]) && isInTime()) {
+      if (isActiveEpoch(i) && mayHandOff(s.actors[i]) && isInTime()) {
         move(i, "starts, and its handoff locks the rows", runs(Step.IN_HANDOFF));
       } else {
         move(i, "starts, and the fence refuses", ends(Exit.RETRY));
@@ -113,7 +114,7 @@ final class Workers extends Steps {
   }
 
   private boolean isInTime() {
-    return (!s.now.leaseEnded && !s.now.deadlinePassed) || !has(Rule.HANDOFF_CHECKS_TIME);
+    return (!s.now.leaseExpired && !s.now.deadlinePassed) || !has(Rule.HANDOFF_CHECKS_TIME);
   }
 
   private void decideHandoff(int i) {
@@ -136,11 +137,11 @@ final class Workers extends Steps {
         runs(Step.COMMIT_UNKNOWN));
   }
 
-  private void askForCommit(int i) {
+  private void verifyCommit(int i) {
     Actor a = s.actors[i];
     move(i, "cannot tell whether its handoff committed", ends(Exit.UNKNOWN));
     // Another transaction may have reused the id of a lost one.
-    if (s.now.isInLedger(a) || (a.isForgotten && !has(Rule.COMMIT_IS_PROVEN))) {
+    if (s.now.isInLedger(a) || (a.isForgotten && !has(Rule.COMMIT_IS_VERIFIED))) {
       move(i, "learns that its handoff committed", runs(Step.PREPARED));
     }
   }
@@ -168,10 +169,10 @@ final class Workers extends Steps {
     if (!self.isLost) {
       Permit permit = n.now.permits[self.generation];
       n.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
-      n.expect(permit != Permit.NO_EFFECT || n.hasMistake, Invariant.NO_EFFECT_IS_TRUE);
+      n.expect(permit != Permit.NO_EFFECT || n.hasMistake, Invariant.NO_EFFECT_IS_ACCURATE);
       n.expect(
-          n.now.isInLedger(self) || self.lostRecord || !setup.has(Part.FENCE),
-          Invariant.COMMITTED_IS_TRUE);
+          n.now.isInLedger(self) || self.lostRecord || !setup.has(Feature.FENCE),
+          Invariant.EFFECT_HAS_COMMITTED_HANDOFF);
     }
     boolean isDeduplicated = setup.contract().repeats() && !n.now.windowPassed;
     n.expect(n.effects == 0 || isDeduplicated || n.hasMistake, Invariant.NO_SECOND_EFFECT);
@@ -181,39 +182,39 @@ final class Workers extends Steps {
 
   private static Change runs(Step to) {
     return (n, self) -> {
-      n.hasBegun = true;
+      n.hasStarted = true;
       self.step = to;
     };
   }
 
   private static Change ends(Exit exit) {
     return (n, self) -> {
-      n.hasBegun = true;
+      n.hasStarted = true;
       self.exit = exit;
-      self.step = Step.ENDED;
+      self.step = Step.RETURNED;
     };
   }
 
   private void report(int i) {
     Actor a = s.actors[i];
     Exit exit = a.exit;
-    if (a.hasReported && !isNamed(a)) {
-      move(i, "repeats its outcome, which changes nothing", (n, self) -> self.becomesIdle());
-    } else if (!isOurs(i) && !exit.isEvidence()) {
-      move(i, "may report nothing to another epoch", (n, self) -> self.becomesIdle());
-    } else if ((isOurs(i) && isNamed(a)) || a.trusts != null) {
+    if (a.hasReported && !holdsClaim(a)) {
+      move(i, "repeats its outcome, which changes nothing", (n, self) -> self.resetToIdle());
+    } else if (!isActiveEpoch(i) && !exit.isEvidence()) {
+      move(i, "cannot record its outcome after the rotation", (n, self) -> self.resetToIdle());
+    } else if ((isActiveEpoch(i) && holdsClaim(a)) || a.unlockedRead != null) {
       transact(
           i,
-          Transaction.END,
+          Transaction.RECORD_OUTCOME,
           exit.text,
           true,
           (n, self) -> end(n, self, exit),
           (n, self) -> {
-            n.ackedOutcome |= n.now.hasEnded();
-            self.becomesIdle();
+            n.ackedOutcome |= n.now.isFinished();
+            self.resetToIdle();
           },
-          (n, self) -> self.trusts = null);
-    } else if (!exit.isEvidence() || locks(i, Transaction.END)) {
+          (n, self) -> self.unlockedRead = null);
+    } else if (!exit.isEvidence() || locks(i, Transaction.RECORD_OUTCOME)) {
       move(i, exit.text + " after its claim has ended", this::reportLate);
     }
   }
@@ -227,7 +228,7 @@ final class Workers extends Steps {
       n.flush();
     }
     countEvidence(n, self, self.exit);
-    self.becomesIdle();
+    self.resetToIdle();
   }
 
   private void countEvidence(State n, Actor self, Exit exit) {
@@ -245,13 +246,13 @@ final class Workers extends Steps {
     Change after =
         (n, self) -> {
           if (has(Rule.RELEASE_IS_FINAL)) {
-            self.becomesIdle();
+            self.resetToIdle();
           }
         };
-    boolean isAllowed = isOurs(i) && isNamed(s.actors[i]);
+    boolean isAllowed = isActiveEpoch(i) && holdsClaim(s.actors[i]);
     transact(
         i,
-        Transaction.HAND_BACK,
+        Transaction.RELEASE_CLAIM,
         Exit.CLAIM_RELEASED.text,
         isAllowed,
         (n, self) -> end(n, self, Exit.CLAIM_RELEASED),
@@ -259,11 +260,11 @@ final class Workers extends Steps {
         after);
     transact(
         i,
-        Transaction.HAND_BACK,
+        Transaction.RELEASE_CLAIM,
         Exit.UNAVAILABLE.text,
-        isAllowed && setup.has(Part.COMMANDS),
+        isAllowed && setup.has(Feature.COMMANDS),
         (n, self) -> {
-          n.now.declined = Transitions.MAX_DECODE_FAILURES - 1;
+          n.now.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
           end(n, self, Exit.UNAVAILABLE);
         },
         after,
@@ -271,18 +272,18 @@ final class Workers extends Steps {
   }
 
   private void end(State n, Actor self, Exit exit) {
-    n.expect(n.now.isLeasedTo(self) && !self.isLost, Invariant.LATE_CHANGES_NOTHING);
+    n.expect(n.now.isLeasedTo(self) && !self.isLost, Invariant.STALE_CLAIM_CHANGES_NOTHING);
     transitions.end(n.now, exit);
     countEvidence(n, self, exit);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */
-  private boolean isNamed(Actor worker) {
+  private boolean holdsClaim(Actor worker) {
     return s.now.isLeasedTo(worker)
-        || (s.now.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_NAMES_ITS_CLAIM));
+        || (s.now.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_MATCHES_CLAIM));
   }
 
-  private boolean isOurs(int i) {
+  private boolean isActiveEpoch(int i) {
     return s.actors[i].epoch == s.now.epoch;
   }
 }

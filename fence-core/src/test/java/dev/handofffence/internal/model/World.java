@@ -1,7 +1,7 @@
 package dev.handofffence.internal.model;
 
 import dev.handofffence.internal.model.Actor.Step;
-import dev.handofffence.internal.model.Setup.Part;
+import dev.handofffence.internal.model.Setup.Feature;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Work;
@@ -17,14 +17,14 @@ final class World extends Steps {
   }
 
   @Override
-  void tell() {
-    if (s.now.dispatch == Dispatch.LEASED && !s.now.leaseEnded) {
-      move(WORLD, "the lease expires", (n, self) -> n.now.leaseEnded = true);
+  void generate() {
+    if (s.now.dispatch == Dispatch.LEASED && !s.now.leaseExpired) {
+      move(WORLD, "the lease expires", (n, self) -> n.now.leaseExpired = true);
     }
-    if (setup.has(Part.DEADLINE) && s.now.work != Work.ABSENT && !s.now.deadlinePassed) {
+    if (setup.has(Feature.DEADLINE) && s.now.work != Work.ABSENT && !s.now.deadlinePassed) {
       move(WORLD, "the deadline passes", (n, self) -> n.now.deadlinePassed = true);
     }
-    if (setup.has(Part.KEY_EXPIRY) && s.now.ambiguous && !s.now.windowPassed && !canSend()) {
+    if (setup.has(Feature.KEY_EXPIRY) && s.now.ambiguous && !s.now.windowPassed && !canSend()) {
       move(WORLD, "the provider forgets the key", (n, self) -> n.now.windowPassed = true);
     }
     if (s.now.beforeStartTime) {
@@ -36,23 +36,23 @@ final class World extends Steps {
             n.wasStartedEarly = false;
           });
     }
-    boolean canLoseSomething = s.packTables() != s.flushed;
+    boolean hasUnflushedState = s.packTables() != s.flushed;
     for (int i = 0; i < State.WORKERS; i++) {
       Actor a = s.actors[i];
-      canLoseSomething |= a.step == Step.IN_HANDOFF;
+      hasUnflushedState |= a.step == Step.IN_HANDOFF;
       if (a.step != Step.IDLE) {
-        fault(i, "dies", "", (n, self) -> self.becomesIdle());
+        fault(i, "dies", "", (n, self) -> self.resetToIdle());
       } else if (a.epoch != s.now.epoch) {
         move(i, "restarts in the new epoch", (n, self) -> self.epoch = n.now.epoch);
       }
     }
-    if (canLoseSomething) {
-      fault(WORLD, "the server crashes and comes back", "", (n, self) -> crash(n));
+    if (hasUnflushedState) {
+      fault(WORLD, "the server crashes and restarts", "", (n, self) -> crash(n));
     }
     if (!s.hadLosslessFailover) {
       failOver();
     }
-    if (setup.has(Part.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
+    if (setup.has(Feature.RESTORE) && s.now.epoch == 0 && s.now.work != Work.ABSENT) {
       restore();
     }
   }
@@ -61,7 +61,7 @@ final class World extends Steps {
   private boolean canSend() {
     return Stream.of(s.actors)
         .limit(State.WORKERS)
-        .anyMatch(worker -> worker.step != Step.IDLE && worker.step != Step.ENDED);
+        .anyMatch(worker -> worker.step != Step.IDLE && worker.step != Step.RETURNED);
   }
 
   private static void crash(State n) {
@@ -94,18 +94,18 @@ final class World extends Steps {
             transitions.end(t, Exit.LOST);
           });
     }
-    if (s.wasRunAgain) {
+    if (s.wasRetried) {
       restore("the store is restored to when the job was canceled", transitions::cancel);
     }
   }
 
-  private interface Past {
+  private interface RestorePoint {
     void on(Tables tables);
   }
 
   /** A history has at most one failover. Recovery precedes every later transaction. */
   private void failOver() {
-    if (setup.has(Part.LOSSLESS_FAILOVER)
+    if (setup.has(Feature.LOSSLESS_FAILOVER)
         && s.now.dispatch != Dispatch.ABSENT
         && (!s.isRestored || s.now.epoch > 0)) {
       move(
@@ -119,7 +119,7 @@ final class World extends Steps {
           });
     }
     // Losing the early start of a scheduled job is a documented limit.
-    if (!setup.has(Part.FAILOVER)
+    if (!setup.has(Feature.FAILOVER)
         || s.isRestored
         || s.now.epoch > 0
         || s.now.lastPermit() == 0
@@ -130,7 +130,7 @@ final class World extends Steps {
     if (s.now.permits[1] != Permit.ABSENT) {
       failOver("a failover loses everything after the first claim", transitions::claim);
     }
-    if (s.wasRunAgain) {
+    if (s.wasRetried) {
       failOver("a failover loses the retry of the canceled job", transitions::cancel);
     }
     // So is the repeated enqueue of a job that needs manual resolution.
@@ -141,37 +141,37 @@ final class World extends Steps {
     }
   }
 
-  private void failOver(String what, Past past) {
+  private void failOver(String description, RestorePoint restorePoint) {
     rewind(
-        what,
+        description,
         n -> {
-          past.on(n.now);
+          restorePoint.on(n.now);
           transitions.recoverFromFailover(n.now);
         });
   }
 
-  private void restore(String what, Past past) {
+  private void restore(String description, RestorePoint restorePoint) {
     rewind(
-        what,
+        description,
         n -> {
-          past.on(n.now);
+          restorePoint.on(n.now);
           n.now.epoch = 1;
         });
   }
 
   /** Returns to an older state and discards earlier acknowledgments. */
-  private void rewind(String what, Consumer<State> past) {
+  private void rewind(String description, Consumer<State> restorePoint) {
     move(
         WORLD,
-        what,
+        description,
         (n, self) -> {
           n.unpackTables(new State(setup).flushed);
-          transitions.accept(n.now);
-          past.accept(n);
+          transitions.enqueue(n.now);
+          restorePoint.accept(n);
           n.now.revision += 1000; // no actor has observed this state
-          n.now.leaseEnded =
+          n.now.leaseExpired =
               n.now.dispatch == Dispatch.LEASED
-                  && (s.now.leaseEnded || s.now.permits[1] != Permit.ADMITTED);
+                  && (s.now.leaseExpired || s.now.permits[1] != Permit.ADMITTED);
           loseClaims(n);
           n.hasEvidence = false;
           n.reportedSuccesses = 0;

@@ -49,7 +49,7 @@ class CommandLeaseTest {
   }
 
   @Test
-  void leasedWork_endsAsCanceledWhenNothingWasSent() {
+  void leasedJob_isCanceledIfNothingWasSent() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     Claim claim = fixture.lease(scope, work);
     assertChangedOne(fixture.cancel(scope, work));
@@ -150,7 +150,7 @@ class CommandLeaseTest {
 
   /** Otherwise a late outcome could be attributed to the new attempt. */
   @Test
-  void generation_isAboveThatOfTheLastPermit() {
+  void generation_exceedsTheLastPermitGeneration() {
     UUID work = fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     Claim before = fixture.lease(scope, work);
     fixture.finish(before, Exit.NO_EFFECT);

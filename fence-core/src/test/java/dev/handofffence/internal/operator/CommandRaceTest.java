@@ -42,7 +42,7 @@ class CommandRaceTest {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
 
     CommandResult result =
-        whileItWaitsFor(
+        runBlockedBy(
             """
             INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, lease_owner, granted_at)
                 SELECT scope_key, work_id, 1, 1, epoch_no, gen_random_uuid(), clock_timestamp()
@@ -60,11 +60,11 @@ class CommandRaceTest {
   }
 
   @Test
-  void workOfAScopeThatIsDisabledMeanwhile_isNotRetried() throws Exception {
+  void jobInConcurrentlyDisabledScope_isNotRetried() throws Exception {
     UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult result =
-        whileItWaitsFor(
+        runBlockedBy(
             "UPDATE durable.scope SET disabled_at = clock_timestamp(), disabled_by = 'olga',"
                 + " disable_reason = 'left' WHERE scope_key = "
                 + ScopeKey.of(scope),
@@ -76,11 +76,11 @@ class CommandRaceTest {
 
   /** Otherwise stale evidence could be applied to a later attempt. */
   @Test
-  void workThatChangedMeanwhile_isLeftAlone() throws Exception {
+  void concurrentlyModifiedJob_isNotChanged() throws Exception {
     UUID work = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
 
     CommandResult result =
-        whileItWaitsFor(
+        runBlockedBy(
             "UPDATE durable.work SET revision = revision + 1 WHERE work_id = '" + work + "'",
             () -> fixture.retry(scope, work));
 
@@ -88,7 +88,7 @@ class CommandRaceTest {
   }
 
   /** Runs a command that blocks on a competing transaction, then commits that transaction. */
-  private static <T> T whileItWaitsFor(String sql, Callable<T> audit) throws Exception {
+  private static <T> T runBlockedBy(String sql, Callable<T> audit) throws Exception {
     try (Connection competitor = fixture.store.database.superuser().getConnection();
         var statement = competitor.createStatement()) {
       competitor.setAutoCommit(false);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 /** How disabling a scope interacts with leases and open handoffs. */
 class DisableScopeLockTest {
 
-  private static final AuditInfo BANKRUPT = AuditInfo.reason("bankrupt").actor("olga");
+  private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
   private static final WorkContract<String, String> CONTRACT =
       OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
@@ -63,7 +63,7 @@ class DisableScopeLockTest {
   void lateSuccess_finishesTheJob() {
     UUID work = fixture.ready(scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Claim claim = fixture.lease(scope, work);
-    fixture.operator().disableScope(scope, BANKRUPT);
+    fixture.operator().disableScope(scope, AUDIT);
 
     assertThat(fixture.finish(claim, Exit.SUCCEEDED)).isEqualTo(NextState.LATE);
 
@@ -73,10 +73,10 @@ class DisableScopeLockTest {
   }
 
   @Test
-  void workOfADisabledScope_isStillResolvedAndCanceled() {
+  void jobInDisabledScope_canBeResolvedAndCanceled() {
     UUID sent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID unsent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    fixture.operator().disableScope(scope, BANKRUPT);
+    fixture.operator().disableScope(scope, AUDIT);
 
     assertChangedOne(
         fixture.reconcile(
@@ -112,7 +112,7 @@ class DisableScopeLockTest {
       assertThat(permitted.read(RunningJob.Row.DISPATCH, "state")).isEqualTo("leased");
 
       CompletableFuture<Long> disable =
-          Background.supply(() -> fixture.operator().disableScope(busy, BANKRUPT));
+          Background.supply(() -> fixture.operator().disableScope(busy, AUDIT));
       Waits.untilBlockedBy(fixture.store.database, backend(application));
       application.commit();
       assertThat(disable.get(300, TimeUnit.SECONDS)).isEqualTo(1);
@@ -129,15 +129,15 @@ class DisableScopeLockTest {
     String busy = first.scopeId();
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger handoffs = new AtomicInteger();
-    CountDownLatch underWay = new CountDownLatch(8);
+    CountDownLatch started = new CountDownLatch(8);
     List<CompletableFuture<Void>> clients = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       RunningJob own = RunningJob.create(fixture.store.database, busy);
-      clients.add(Background.run(() -> handOffUntilDisabled(own, stop, handoffs, underWay)));
+      clients.add(Background.run(() -> handOffUntilDisabled(own, stop, handoffs, started)));
     }
     try {
-      assertThat(underWay.await(300, TimeUnit.SECONDS)).isTrue();
-      assertThat(fixture.operator().disableScope(busy, BANKRUPT)).isEqualTo(9);
+      assertThat(started.await(300, TimeUnit.SECONDS)).isTrue();
+      assertThat(fixture.operator().disableScope(busy, AUDIT)).isEqualTo(9);
     } finally {
       stop.set(true);
     }
@@ -148,7 +148,7 @@ class DisableScopeLockTest {
   }
 
   private static void handOffUntilDisabled(
-      RunningJob work, AtomicBoolean stop, AtomicInteger handoffs, CountDownLatch underWay) {
+      RunningJob work, AtomicBoolean stop, AtomicInteger handoffs, CountDownLatch started) {
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
       connection.setAutoCommit(false);
       boolean refused = false;
@@ -158,7 +158,7 @@ class DisableScopeLockTest {
         if (!refused) {
           handoffs.incrementAndGet();
         }
-        underWay.countDown();
+        started.countDown();
       }
     } catch (Exception e) {
       throw new IllegalStateException(e);

@@ -135,7 +135,7 @@ class ReconciliationsTest {
   }
 
   @Test
-  void workOfAnOlderEpoch_waitsForItsRelease() throws SQLException {
+  void jobOfAnOlderEpoch_waitsForItsRelease() throws SQLException {
     due(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
     StoreIdentity before = fixture.store.identity();

@@ -56,7 +56,7 @@ class ResolutionTest {
     "PROVIDER_KEYED, resolve",
     "RECONCILE_BEFORE_RETRY, resolve",
   })
-  void applied_endsAsSucceededAlsoWithoutAResult(ProviderSafety safety, String kind) {
+  void applied_succeedsEvenWithoutAResult(ProviderSafety safety, String kind) {
     UUID work = ambiguousJob(safety);
 
     assertChangedOne(submitEvidence(kind, work, Evidence.applied(null)));
@@ -81,7 +81,7 @@ class ResolutionTest {
   }
 
   @Test
-  void appliedWithManualResolution_needsNoResultOfAContractThatHasNone() {
+  void appliedWithManualResolution_needsNoResultForAVoidContract() {
     WorkContract<String, Void> definition =
         WorkContract.of("notes.post", String.class, Void.class, ProviderSafety.MANUAL_RESOLUTION);
     UUID work = fixture.store.write(scope, definition);
@@ -93,7 +93,7 @@ class ResolutionTest {
   }
 
   @Test
-  void resultOfAnotherFormat_isNoEvidence() {
+  void resultOfAnotherFormat_isRejected() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
     for (Object result : List.of(List.of(1), new byte[] {'1'})) {
       OperatorCommands.assertRefused(
@@ -138,7 +138,7 @@ class ResolutionTest {
   }
 
   @Test
-  void manualResolution_isRetriedByCommandAlone() {
+  void manualResolution_isRetriedOnlyByAnOperator() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
     OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.EVIDENCE_REQUIRED);
     assertChangedOne(submitEvidence("resolve", work, Evidence.notApplied()));
@@ -150,7 +150,7 @@ class ResolutionTest {
   }
 
   @Test
-  void notApplied_withoutAnAttemptLeftIsFailed() {
+  void notApplied_failsIfAttemptsAreExhausted() {
     UUID work = ambiguousJob(ProviderSafety.PROVIDER_KEYED);
 
     assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
@@ -160,7 +160,7 @@ class ResolutionTest {
   }
 
   @Test
-  void notApplied_carriesOutARequestedCancellation() {
+  void notApplied_completesAPendingCancellation() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
     assertChangedOne(fixture.cancel(scope, work));
     OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.CANCELLATION_REQUESTED);
@@ -188,7 +188,7 @@ class ResolutionTest {
   }
 
   @Test
-  void passedDeadline_leavesReconciliationOpen() {
+  void passedDeadline_stillAllowsReconciliation() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.passDeadline(work);
     OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.DEADLINE_PASSED);
@@ -208,7 +208,7 @@ class ResolutionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"READY", "LEASED"})
-  void workThatIsRunningOrUnambiguous_isNotResolvedOrReleased(Stage stage) {
+  void runningOrUnambiguousJob_isNotResolvedOrReleased(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
@@ -220,7 +220,7 @@ class ResolutionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void workThatHasEnded_isNotResolvedOrReleased(Stage stage) {
+  void finishedJob_isNotResolvedOrReleased(Stage stage) {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.WORK_TERMINAL);

@@ -35,10 +35,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** EnqueueFixture that come at the same time share a transaction, and nothing else. */
+/** Concurrent enqueues share a transaction but do not affect each other's results. */
 class EnqueueBatcherTest {
 
-  private static final Set<Thread.State> WAITS =
+  private static final Set<Thread.State> WAITING_STATES =
       EnumSet.of(Thread.State.WAITING, Thread.State.TIMED_WAITING);
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -255,7 +255,8 @@ class EnqueueBatcherTest {
         .until(
             () ->
                 callers.size() == count
-                    && callers.stream().allMatch(thread -> WAITS.contains(thread.getState())));
+                    && callers.stream()
+                        .allMatch(thread -> WAITING_STATES.contains(thread.getState())));
   }
 
   /** Blocks connection requests until opened, and can inject failures. */

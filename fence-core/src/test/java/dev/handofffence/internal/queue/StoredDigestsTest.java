@@ -38,7 +38,7 @@ class StoredDigestsTest {
   }
 
   @Test
-  void fingerprint_coversTheNameOfTheContractAndThePayload() {
+  void fingerprint_coversContractNameAndPayload() {
     assertThat(
             Stream.of(
                 fingerprint(BASE, "payload"),

@@ -29,7 +29,7 @@ final class Chaos {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Harmless refusals: the scope is busy or does not exist yet. */
-  private static final Set<Problem> NOT_NOW =
+  private static final Set<Problem> EXPECTED_REFUSALS =
       Set.of(Problem.COMMAND_IN_PROGRESS, Problem.SCOPE_NOT_FOUND);
 
   private final SoakContext context;
@@ -37,7 +37,7 @@ final class Chaos {
   private final Fleet fleet;
   private final Operators operators;
   private final Random random;
-  private final Map<FaultType, LongSummaryStatistics> struck = new EnumMap<>(FaultType.class);
+  private final Map<FaultType, LongSummaryStatistics> injected = new EnumMap<>(FaultType.class);
   private @Nullable Instant backedUpAt;
 
   Chaos(SoakContext context, PostgresServer server, Fleet fleet, long seed) {
@@ -54,8 +54,8 @@ final class Chaos {
     KILL_WORKER(4),
     PAUSE_WORKER(4),
     CUT_CONNECTION(6),
-    SILENCE_CONNECTION(4),
-    DECIDE(3),
+    STALL_CONNECTION(4),
+    RESOLVE(3),
     RETRY_FAILED(2),
     DEPLOY(1),
     CRASH_SERVER(1),
@@ -92,7 +92,7 @@ final class Chaos {
         }
       }
     }
-    return struck.entrySet().stream()
+    return injected.entrySet().stream()
         .map(e -> "%s %s".formatted(e.getKey(), text(e.getValue())))
         .collect(Collectors.joining(", "));
   }
@@ -104,7 +104,7 @@ final class Chaos {
   private void injectAndMeasure(FaultType fault) {
     long from = System.nanoTime();
     inject(fault);
-    struck
+    injected
         .computeIfAbsent(fault, any -> new LongSummaryStatistics())
         .accept(Duration.ofNanos(System.nanoTime() - from).toMillis());
   }
@@ -132,8 +132,8 @@ final class Chaos {
       }
       case PAUSE_WORKER -> fleet.pauseOne(300 + random.nextInt(3_000));
       case CUT_CONNECTION -> fleet.cutOne();
-      case SILENCE_CONNECTION -> fleet.silenceOne(300 + random.nextInt(6_000));
-      case DECIDE -> operators.decideAll();
+      case STALL_CONNECTION -> fleet.stallOne(300 + random.nextInt(6_000));
+      case RESOLVE -> operators.resolveAll();
       case RETRY_FAILED -> operators.retryFailed(context.anyScope(random));
       case DEPLOY -> {
         context.deploy();
@@ -173,7 +173,7 @@ final class Chaos {
       context.scopes.remove(scope);
       context.openScope();
     } catch (FenceException e) {
-      if (!NOT_NOW.contains(e.problem())) {
+      if (!EXPECTED_REFUSALS.contains(e.problem())) {
         throw e;
       }
     }
@@ -181,10 +181,10 @@ final class Chaos {
 
   /** Workers of the old epoch keep running until they are replaced. */
   private void rotateEpoch() {
-    if (rotate("for fun")) {
+    if (rotate("soak test")) {
       int outdated = fleet.size();
       fleet.start(context.store(), context.deployment(), WORKERS);
-      operators.decideAll();
+      operators.resolveAll();
       for (int i = 0; i < outdated; i++) {
         fleet.killOldest();
       }
@@ -207,7 +207,7 @@ final class Chaos {
       Retries.pause(100);
     }
     startWorkers();
-    operators.decideAll();
+    operators.resolveAll();
   }
 
   /** Returns false on a lock timeout. */

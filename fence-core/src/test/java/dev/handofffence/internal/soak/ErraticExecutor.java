@@ -32,7 +32,7 @@ record ErraticExecutor(
     WorkContract<String, String> contract,
     DataSource database,
     ProviderClient provider,
-    WorkerFaults mishaps,
+    WorkerFaults faults,
     long seed)
     implements WorkExecutor<String, String>,
         WorkReconciler<String, String>,
@@ -40,7 +40,7 @@ record ErraticExecutor(
 
   private static final int SHORT_MILLIS = 15;
   private static final int LONG_MILLIS = 1_200;
-  private static final int ENDLESS_MILLIS = 12_000;
+  private static final int PAST_TIMEOUT_MILLIS = 12_000;
 
   /** The provider was not called. */
   private static final class NotSentException extends Exception {
@@ -50,24 +50,24 @@ record ErraticExecutor(
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
     String startMarker = provider.begin(work);
-    mishaps.inject(100);
-    mishaps.hang(1_000);
+    faults.inject(100);
+    faults.hang(1_000);
     // java.util.Random starts with similar values for similar seeds.
     var random =
         new SplittableRandom(seed ^ startMarker.hashCode() * 31L ^ work.payload().hashCode());
-    double luck = random.nextDouble();
+    double roll = random.nextDouble();
     randomDelay(random, 5);
-    if (luck < 0.08) {
+    if (roll < 0.08) {
       return WorkExit.retryBeforeEffect("not_yet");
-    } else if (luck < 0.10) {
+    } else if (roll < 0.10) {
       return WorkExit.failedWithoutEffect("unwanted");
     }
-    throwIf(luck < 0.13, "before the handoff");
+    throwIf(roll < 0.13, "before the handoff");
     WorkExit<String> exit =
         random.nextBoolean()
-            ? handOffAndSend(work, startMarker, luck, random)
-            : handOffThenSend(work, startMarker, luck, random);
-    return luck < 0.25 && exit instanceof WorkExit.Succeeded<String>
+            ? handOffAndSend(work, startMarker, roll, random)
+            : handOffThenSend(work, startMarker, roll, random);
+    return roll < 0.25 && exit instanceof WorkExit.Succeeded<String>
         ? WorkExit.ambiguous("no_answer")
         : exit;
   }
@@ -77,7 +77,7 @@ record ErraticExecutor(
    * duplicate effect.
    */
   private WorkExit<String> handOffAndSend(
-      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random) {
+      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random) {
     return work.handOff(
             tx ->
                 tx.connectionResult(
@@ -87,36 +87,36 @@ record ErraticExecutor(
                           connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
-        .thenSend(key -> send(work, startMarker, luck, random));
+        .thenSend(key -> send(work, startMarker, roll, random));
   }
 
   /** Performs the steps of {@code thenSend} manually. */
   private WorkExit<String> handOffThenSend(
-      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random)
+      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random)
       throws Exception {
     Optional<WorkExit<String>> refused = handOff(work, random);
     if (refused.isPresent()) {
       return refused.get();
     }
     work.cancellation().throwIfCancelled();
-    return WorkExit.succeeded(send(work, startMarker, luck, random));
+    return WorkExit.succeeded(send(work, startMarker, roll, random));
   }
 
   private String send(
-      WorkContext<String, String> work, String startMarker, double luck, SplittableRandom random)
+      WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random)
       throws Exception {
     randomDelay(random, 5);
-    if (luck < 0.17) {
+    if (roll < 0.17) {
       throw new NotSentException();
     }
     work.cancellation().throwIfCancelled();
-    provider.send(work, startMarker, luck > 0.20);
+    provider.send(work, startMarker, roll > 0.20);
     randomDelay(random, 5);
-    throwIf(luck < 0.22, "after the provider");
+    throwIf(roll < 0.22, "after the provider");
     return "sent";
   }
 
-  /** Empty when the handoff is committed. */
+  /** Returns empty if the handoff committed. */
   private Optional<WorkExit<String>> handOff(
       WorkContext<String, String> work, SplittableRandom random) throws Exception {
     HandoffResult handoff;
@@ -161,8 +161,8 @@ record ErraticExecutor(
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)
       throws Exception {
-    mishaps.inject(10);
-    mishaps.hang(100);
+    faults.inject(10);
+    faults.hang(100);
     if (provider.hasEffect(work)) {
       return Evidence.applied("seen");
     }
@@ -186,18 +186,18 @@ record ErraticExecutor(
         "INSERT INTO app.completion VALUES (?, ?, clock_timestamp())",
         work.id(),
         work.state().name().toLowerCase(Locale.ROOT));
-    mishaps.inject(20);
+    faults.inject(20);
   }
 
-  private static void throwIf(boolean isUnlucky, String where) {
-    if (isUnlucky) {
-      throw new IllegalStateException("Bad luck " + where);
+  private static void throwIf(boolean shouldFail, String where) {
+    if (shouldFail) {
+      throw new IllegalStateException("Injected failure " + where);
     }
   }
 
   /** Sleeps, sometimes past the lease duration and rarely past the attempt timeout. */
-  private static void randomDelay(SplittableRandom random, int rarity) throws InterruptedException {
-    int longest = random.nextInt(rarity) == 0 ? LONG_MILLIS : SHORT_MILLIS;
-    Thread.sleep(random.nextInt(300 * rarity) == 0 ? ENDLESS_MILLIS : random.nextInt(longest));
+  private static void randomDelay(SplittableRandom random, int oneIn) throws InterruptedException {
+    int longest = random.nextInt(oneIn) == 0 ? LONG_MILLIS : SHORT_MILLIS;
+    Thread.sleep(random.nextInt(300 * oneIn) == 0 ? PAST_TIMEOUT_MILLIS : random.nextInt(longest));
   }
 }

@@ -93,10 +93,10 @@ final class Fleet implements AutoCloseable {
   }
 
   /** Temporarily stalls a connection in one direction. */
-  void silenceOne(int millis) {
+  void stallOne(int millis) {
     Worker worker = any();
-    WireFault silence = worker.proxy().hold(anyPoint());
-    pause(worker, random.nextBoolean() ? silence::release : silence::cut, millis);
+    WireFault stall = worker.proxy().hold(anyPoint());
+    pause(worker, random.nextBoolean() ? stall::release : stall::cut, millis);
   }
 
   private WirePoint anyPoint() {
@@ -125,7 +125,7 @@ final class Fleet implements AutoCloseable {
   void check() {
     for (Worker worker : workers) {
       if (!worker.process().isAlive()) {
-        throw new AssertionError("A worker ended by itself: " + worker.process().output());
+        throw new AssertionError("A worker exited unexpectedly: " + worker.process().output());
       }
     }
   }

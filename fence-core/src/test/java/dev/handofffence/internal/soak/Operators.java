@@ -20,7 +20,7 @@ import java.util.function.BiFunction;
  */
 final class Operators {
 
-  private static final String WHO = "desk";
+  private static final String ACTOR = "desk";
 
   private final SoakContext context;
   private final Fleet fleet;
@@ -31,9 +31,9 @@ final class Operators {
   }
 
   /** Releases and resolves all eligible jobs and returns the number of changes. */
-  int decideAll() {
+  int resolveAll() {
     WorkOperator operator = context.operator();
-    AuditInfo release = decision("release");
+    AuditInfo release = audit("release");
     long changed =
         Retries.retry(() -> operator.releaseAfterRestore(WorkFilter.all(), release)).changed();
     for (ScopeView scope : Retries.retry(operator::scopes)) {
@@ -47,26 +47,28 @@ final class Operators {
 
   /** Retries failed jobs, which causes another completion callback for each. */
   void retryFailed(String scope) {
-    AuditInfo again = decision("wanted after all");
+    AuditInfo again = audit("retry requested");
     WorkFilter failed = WorkFilter.byState(WorkState.FAILED).withScope(scope);
     Retries.retry(() -> context.operator().retry(failed, again));
   }
 
   private boolean decide(WorkOperator operator, WorkView work) {
     if (context.provider.calls(work.workId()) > 0) {
-      return isDone(work, (only, why) -> operator.resolve(only, Evidence.applied("seen"), why));
+      return applyCommand(
+          work, (filter, audit) -> operator.resolve(filter, Evidence.applied("seen"), audit));
     } else if (!canBeSent(work)) {
-      return isDone(work, (only, why) -> operator.resolve(only, Evidence.notApplied(), why))
+      return applyCommand(
+              work, (filter, audit) -> operator.resolve(filter, Evidence.notApplied(), audit))
           || proceed(operator, work);
     }
-    return isRepeatable(work) && isDone(work, operator::retry);
+    return isRepeatable(work) && applyCommand(work, operator::retry);
   }
 
   /** Retries or cancels a job that is not ambiguous. */
   private boolean proceed(WorkOperator operator, WorkView work) {
-    AuditInfo unwanted = decision("unwanted");
-    return isDone(work, operator::retry)
-        || Retries.retry(() -> context.cancel(only(work), unwanted));
+    AuditInfo unwanted = audit("unwanted");
+    return applyCommand(work, operator::retry)
+        || Retries.retry(() -> context.cancel(filterFor(work), unwanted));
   }
 
   /** Whether a worker that is alive has committed a handoff of the job. */
@@ -91,19 +93,19 @@ final class Operators {
         || work.providerSafety() == ProviderSafety.PROVIDER_KEYED;
   }
 
-  private static boolean isDone(
-      WorkView work, BiFunction<WorkFilter, AuditInfo, CommandResult> decide) {
-    AuditInfo decision = decision("decision");
-    WorkFilter looked = only(work).withRevision(work.revision());
-    return Retries.retry(() -> decide.apply(looked, decision)).changed() > 0;
+  private static boolean applyCommand(
+      WorkView work, BiFunction<WorkFilter, AuditInfo, CommandResult> command) {
+    AuditInfo audit = audit("decision");
+    WorkFilter atRevision = filterFor(work).withRevision(work.revision());
+    return Retries.retry(() -> command.apply(atRevision, audit)).changed() > 0;
   }
 
-  private static WorkFilter only(WorkView work) {
+  private static WorkFilter filterFor(WorkView work) {
     return WorkFilter.byId(work.workId()).withScope(work.scope());
   }
 
   /** The command id makes a repeat after an outage idempotent. */
-  private static AuditInfo decision(String why) {
-    return AuditInfo.reason(why).actor(WHO).commandId(WHO + '-' + UUID.randomUUID());
+  private static AuditInfo audit(String reason) {
+    return AuditInfo.reason(reason).actor(ACTOR).commandId(ACTOR + '-' + UUID.randomUUID());
   }
 }

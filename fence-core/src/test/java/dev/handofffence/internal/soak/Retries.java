@@ -17,31 +17,31 @@ final class Retries {
 
   /** Returns the first result, retrying on connection failures. */
   static <T> T retry(Callable<T> operation) {
-    long askedAt = System.nanoTime();
-    String heard = "nothing but the answer";
+    long startedAt = System.nanoTime();
+    String lastError = "none";
     while (true) {
       try {
         T answer = operation.call();
-        reportSlow(System.nanoTime() - askedAt, heard);
+        reportSlow(System.nanoTime() - startedAt, lastError);
         return answer;
       } catch (Exception e) {
         if (!isOutage(e)) {
           throw unchecked(e);
-        } else if (System.nanoTime() - askedAt > MAX_NANOS) {
-          throw new AssertionError("An outage that does not end", e);
+        } else if (System.nanoTime() - startedAt > MAX_NANOS) {
+          throw new AssertionError("The database did not recover in time", e);
         }
-        heard = e + " because of " + e.getCause();
+        lastError = e + " because of " + e.getCause();
       }
       pause(50);
     }
   }
 
   /** Only logs, because the machine may simply be busy. */
-  private static void reportSlow(long nanos, String heard) {
+  private static void reportSlow(long nanos, String lastError) {
     if (nanos > LONG_NANOS) {
       String where =
           StackWalker.getInstance().walk(s -> s.skip(2).findFirst().orElseThrow()).toString();
-      WorkSoak.report("%.1f s at %s; last error: %s".formatted(nanos / 1e9, where, heard));
+      WorkSoak.report("%.1f s at %s; last error: %s".formatted(nanos / 1e9, where, lastError));
     }
   }
 

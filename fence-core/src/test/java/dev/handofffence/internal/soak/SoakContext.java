@@ -34,7 +34,7 @@ final class SoakContext implements AutoCloseable {
   private final HikariDataSource applications;
   private volatile StoreIdentity store;
   private final AtomicInteger deployment = new AtomicInteger();
-  private int scopesMade;
+  private int scopeCount;
 
   /** An enqueued job and its scope. */
   record EnqueuedJob(String scope, UUID work) {}
@@ -53,7 +53,7 @@ final class SoakContext implements AutoCloseable {
 
   /** Adds a scope to those that traffic uses. */
   void openScope() {
-    scopes.add("tenant-" + ++scopesMade);
+    scopes.add("tenant-" + ++scopeCount);
   }
 
   String anyScope(Random random) {

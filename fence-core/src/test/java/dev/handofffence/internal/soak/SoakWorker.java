@@ -38,7 +38,7 @@ final class SoakWorker {
   private final ProviderClient provider;
   private final long seed;
   private final int deployment;
-  private final WorkerFaults mishaps;
+  private final WorkerFaults faults;
 
   private SoakWorker(String[] arguments) {
     this.url = arguments[0];
@@ -46,13 +46,13 @@ final class SoakWorker {
     this.provider = new ProviderClient(Integer.parseInt(arguments[3]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
-    this.mishaps = new WorkerFaults(seed);
+    this.faults = new WorkerFaults(seed);
   }
 
   /** Arguments: URL, store id, epoch, port of the provider, worker id, seed, deployment. */
   public static void main(String[] arguments) throws InterruptedException {
-    CountDownLatch asked = new CountDownLatch(1);
-    ChildJvm.exitWithParent(asked::countDown);
+    CountDownLatch stopRequested = new CountDownLatch(1);
+    ChildJvm.exitWithParent(stopRequested::countDown);
     try (var worker =
         new SoakWorker(arguments)
             .worker()
@@ -60,7 +60,7 @@ final class SoakWorker {
             .pollInterval(Duration.ofMillis(10), Duration.ofMillis(200))
             .start()) {
       ChildJvm.print("started " + worker.health());
-      asked.await();
+      stopRequested.await();
     }
     System.exit(0);
   }
@@ -71,19 +71,19 @@ final class SoakWorker {
     DataSource application = pool(source, EXECUTORS);
     exhaustPeriodically(application);
     WorkQueue queue =
-        WorkQueue.builder(mishaps.withFaults(connections(DurableDatabase.RUNTIME)))
+        WorkQueue.builder(faults.withFaults(connections(DurableDatabase.RUNTIME)))
             .transactions(transactions(application))
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
     return Worker.builder(queue)
-        .dispatcher(mishaps.withFaults(connections(DurableDatabase.DISPATCHER)))
-        .threadPool(mishaps.withFaults(Executors.newCachedThreadPool()))
+        .dispatcher(faults.withFaults(connections(DurableDatabase.DISPATCHER)))
+        .threadPool(faults.withFaults(Executors.newCachedThreadPool()))
         .concurrency(EXECUTORS)
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.definition(safety, deployment))
-                .map(work -> new ErraticExecutor(work, application, provider, mishaps, seed))
+                .map(work -> new ErraticExecutor(work, application, provider, faults, seed))
                 .toArray(ErraticExecutor[]::new));
   }
 
@@ -97,7 +97,7 @@ final class SoakWorker {
   /** Periodically exhausts the connection pool. */
   private void exhaustPeriodically(DataSource pool) {
     SplittableRandom random = new SplittableRandom(~seed);
-    Thread greedy =
+    Thread poolExhauster =
         new Thread(
             () -> {
               while (true) {
@@ -105,9 +105,9 @@ final class SoakWorker {
                 hold(pool, EXECUTORS, random.nextInt(1_500));
               }
             },
-            "greedy");
-    greedy.setDaemon(true);
-    greedy.start();
+            "pool-exhauster");
+    poolExhauster.setDaemon(true);
+    poolExhauster.start();
   }
 
   private static void hold(DataSource pool, int connections, int millis) {

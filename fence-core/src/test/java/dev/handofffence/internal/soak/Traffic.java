@@ -21,7 +21,7 @@ final class Traffic {
 
   private static final int MAX_PENDING = 150;
   private static final int MAX_BATCH_SIZE = 30;
-  private static final RetryPolicy PLAN =
+  private static final RetryPolicy RETRY_SCHEDULE =
       RetryPolicy.schedule(
               List.of(
                   Duration.ZERO,
@@ -29,13 +29,13 @@ final class Traffic {
                   Duration.ofSeconds(2),
                   Duration.ofSeconds(6)))
           .maxAge(Duration.ofSeconds(20));
-  private static final Set<Problem> EXPLAINED =
+  private static final Set<Problem> EXPECTED_PROBLEMS =
       Set.of(Problem.SCOPE_DISABLED, Problem.DEADLINE_PASSED);
 
   private final SoakContext context;
   private final Random random;
   private volatile boolean stopped;
-  private int made;
+  private int requestCount;
 
   Traffic(SoakContext context, long seed) {
     this.context = context;
@@ -56,7 +56,7 @@ final class Traffic {
       }
       Retries.pause(100);
     }
-    return made;
+    return requestCount;
   }
 
   private int pending() {
@@ -66,7 +66,7 @@ final class Traffic {
   }
 
   private WorkRequest<String, String> request() {
-    String name = "notice-" + ++made;
+    String name = "notice-" + ++requestCount;
     ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
     WorkRequest<String, String> request =
         SoakContracts.definition(safety, context.deployment())
@@ -75,7 +75,7 @@ final class Traffic {
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
-      case 2 -> request.retryPolicy(PLAN);
+      case 2 -> request.retryPolicy(RETRY_SCHEDULE);
       default -> request;
     };
   }
@@ -105,7 +105,7 @@ final class Traffic {
       try {
         return Retries.retry(() -> context.queue().scope(scope).enqueueAllAndCommit(requests));
       } catch (FenceException e) {
-        if (EXPLAINED.contains(e.problem())) {
+        if (EXPECTED_PROBLEMS.contains(e.problem())) {
           return List.of();
         }
         if (e.problem() != Problem.EPOCH_MISMATCH) {

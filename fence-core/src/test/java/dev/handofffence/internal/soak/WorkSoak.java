@@ -38,7 +38,7 @@ class WorkSoak {
           System.getProperty("soak.seed", Long.toString(new Random().nextInt(1_000_000))));
 
   @Test
-  void history_isSoundAfterFaults() throws Exception {
+  void history_isValidAfterFaults() throws Exception {
     report("seed " + seed + ", " + time + "; repeat with -Dsoak.seed=" + seed);
     try (PostgresServer server = PostgresServer.startDurable();
         DurableDatabase database = DurableDatabase.create(server)) {
@@ -47,7 +47,7 @@ class WorkSoak {
         Traffic traffic = new Traffic(context, seed);
         Background<Integer> commands = Background.start(traffic::run);
         Chaos chaos = new Chaos(context, server, fleet, seed);
-        report("struck: " + chaos.run(time, () -> check(fleet, commands)));
+        report("Injected faults: " + chaos.run(time, () -> check(fleet, commands)));
         traffic.stop();
         report("Enqueue requests: " + commands.result());
         settle(context, fleet);
@@ -85,20 +85,20 @@ class WorkSoak {
    */
   private static void settle(SoakContext context, Fleet fleet) {
     Operators operators = new Operators(context, fleet);
-    long giveUpAt = System.nanoTime() + DRAIN.toNanos();
-    while (count(context.database, "true") > 0 && System.nanoTime() - giveUpAt < 0) {
+    long deadline = System.nanoTime() + DRAIN.toNanos();
+    while (count(context.database, "true") > 0 && System.nanoTime() - deadline < 0) {
       fleet.close();
       Retries.pause(500); // requests of killed workers may still be in transit
-      operators.decideAll();
+      operators.resolveAll();
       fleet.start(context.store(), context.deployment(), 2);
       while (count(context.database, "state <> 'suspended'") > 0
-          && System.nanoTime() - giveUpAt < 0) {
+          && System.nanoTime() - deadline < 0) {
         fleet.check();
         Retries.pause(200);
       }
     }
     if (count(context.database, "true") > 0) {
-      report("Workers say: " + String.join("\n", fleet.output()));
+      report("Worker output: " + String.join("\n", fleet.output()));
     }
   }
 

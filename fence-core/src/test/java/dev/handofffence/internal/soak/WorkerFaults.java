@@ -25,18 +25,18 @@ final class WorkerFaults {
     this.random = new SplittableRandom(seed);
   }
 
-  /** Throws an error with probability {@code 1 / rarity}. */
-  synchronized void inject(int rarity) {
-    if (random.nextInt(rarity) == 0) {
+  /** Throws an error with probability {@code 1 / oneIn}. */
+  synchronized void inject(int oneIn) {
+    if (random.nextInt(oneIn) == 0) {
       throw ERRORS.get(random.nextInt(ERRORS.size())).get();
     }
   }
 
-  /** Blocks past the attempt timeout with probability {@code 1 / rarity}. */
-  void hang(int rarity) throws InterruptedException {
+  /** Blocks past the attempt timeout with probability {@code 1 / oneIn}. */
+  void hang(int oneIn) throws InterruptedException {
     boolean hangs;
     synchronized (this) {
-      hangs = random.nextInt(rarity) == 0;
+      hangs = random.nextInt(oneIn) == 0;
     }
     if (hangs) {
       Thread.sleep(12_000);

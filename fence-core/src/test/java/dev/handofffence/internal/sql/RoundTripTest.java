@@ -21,7 +21,7 @@ class RoundTripTest {
 
   private static final Field<String> TRANSACTION =
       field("pg_current_xact_id()::text", SQLDataType.VARCHAR);
-  private static final Statement WHICH_TRANSACTION = Statement.ofRows(select(TRANSACTION));
+  private static final Statement SELECT_TRANSACTION_ID = Statement.ofRows(select(TRANSACTION));
 
   private final DurableDatabase database = DurableDatabase.create();
 
@@ -38,7 +38,7 @@ class RoundTripTest {
         List<String> transactions =
             roundTrip(RoundTrip.MAX_STATEMENTS)
                 .send(connection, null)
-                .all(WHICH_TRANSACTION)
+                .all(SELECT_TRANSACTION_ID)
                 .stream()
                 .map(rows -> rows.get(0).get(TRANSACTION))
                 .toList();
@@ -82,7 +82,7 @@ class RoundTripTest {
       throws SQLException {
     for (int run = 0; run < 10; run++) {
       RoundTrip roundTrip = new RoundTrip();
-      Collections.nCopies(scripts, Script.of(WHICH_TRANSACTION))
+      Collections.nCopies(scripts, Script.of(SELECT_TRANSACTION_ID))
           .forEach(script -> roundTrip.add(script, new Binds()));
       roundTrip.send(connection, null);
     }
@@ -99,7 +99,7 @@ class RoundTripTest {
 
   private static RoundTrip roundTrip(int statements) {
     Script script =
-        Script.of(Collections.nCopies(statements, WHICH_TRANSACTION).toArray(Statement[]::new));
+        Script.of(Collections.nCopies(statements, SELECT_TRANSACTION_ID).toArray(Statement[]::new));
     return new RoundTrip().add(script, new Binds());
   }
 }

@@ -100,13 +100,13 @@ class RowDecoderTest {
   @MethodSource("values")
   void value_matchesJooq(Field<?> field, int transfer) throws SQLException {
     Object ours = query(field, transfer, rows -> decode(rows, field).get(0).get(field));
-    Object jooqs =
+    Object decodedByJooq =
         query(
             field,
             transfer,
             rows -> DSL.using(SQLDialect.POSTGRES).fetch(rows, field).get(0).get(field));
 
-    assertThat(ours).isEqualTo(jooqs);
+    assertThat(ours).isEqualTo(decodedByJooq);
   }
 
   /** jOOQ applies one sign to all components of an interval. */

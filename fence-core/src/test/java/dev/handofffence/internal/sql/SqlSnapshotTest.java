@@ -85,7 +85,7 @@ class SqlSnapshotTest {
     Map<String, Object> children = value instanceof Map ? new TreeMap<>() : new LinkedHashMap<>();
     if (value instanceof List<?> list) {
       list.forEach(child -> children.put(name + "[" + children.size() + "]", child));
-    } else if (value instanceof Map<?, ?> map && !(map instanceof ConcurrentMap)) { // not caches
+    } else if (value instanceof Map<?, ?> map && !(map instanceof ConcurrentMap)) { // skip caches
       map.forEach((key, child) -> children.put(name + "[" + key + "]", child));
     } else if (value != null
         && value.getClass().getName().startsWith("dev.handofffence.internal.")) {

@@ -22,7 +22,7 @@ class TimeOrderedIdsTest {
   }
 
   @Test
-  void ids_ofTheSameMillisecondDiffer() {
+  void ids_areUniqueWithinAMillisecond() {
     TimeOrderedIds ids = new TimeOrderedIds(InstantSource.fixed(Instant.EPOCH));
 
     List<UUID> made = Stream.generate(ids::next).limit(10_000).toList();

@@ -33,7 +33,7 @@ class WorkReaderTest {
   }
 
   @Test
-  void payloadThatItsCodecOrUpgradeCannotRead_isRefused() {
+  void undecodablePayload_isRefused() {
     assertUnreadable(CONTRACT, "2", "json", "\"seven\"");
     assertUnreadable(CONTRACT, "1", "text", "seven");
   }

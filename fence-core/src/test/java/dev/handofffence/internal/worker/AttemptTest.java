@@ -36,7 +36,7 @@ class AttemptTest {
     assertThat(attempt.isStartOverdue(attempt.leaseEndsAt())).isFalse();
   }
 
-  private static Attempt attempt(Duration untilItEnds) {
+  private static Attempt attempt(Duration remainingLease) {
     ContractRow terms =
         new ContractRow(1, "notes", "1", "text", "text", ProviderSafety.IDEMPOTENT, LEASE);
     try (Store store = new Store()) {
@@ -44,7 +44,7 @@ class AttemptTest {
           Body.executor(
               Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
       return new Attempt(
-          ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, untilItEnds),
+          ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, remainingLease),
           terms,
           Registration.of(executor),
           new Engine(

@@ -26,7 +26,7 @@ class ConditionsTest {
   }
 
   @Test
-  void noTest_isNotPassed() {
+  void noTest_fails() {
     assertThatThrownBy(() -> Conditions.allPassed(run)).isInstanceOf(RailException.class);
   }
 
@@ -42,7 +42,7 @@ class ConditionsTest {
   }
 
   @Test
-  void failureOrError_isNotPassed() throws IOException {
+  void failureOrError_fails() throws IOException {
     report("a", 3, 0, 1, 0);
     run.collectResults(root);
 
@@ -50,7 +50,7 @@ class ConditionsTest {
   }
 
   @Test
-  void externalServer_isNoContainer() throws IOException {
+  void externalServer_doesNotCountAsAContainer() throws IOException {
     server("1", "kind=testcontainers");
     server("2", "kind=external");
     run.collectResults(root);
@@ -75,7 +75,7 @@ class ConditionsTest {
   }
 
   @Test
-  void missingProgram_isNamed() {
+  void missingProgram_isNamedInTheError() {
     assertThatThrownBy(() -> Conditions.requireProgram("no-such-program", "--version"))
         .hasMessageContaining("'no-such-program'");
   }

@@ -66,7 +66,7 @@ class EvidenceFileTest {
   }
 
   @Test
-  void sourceThatDiffers_hasAnotherIdentity() throws IOException {
+  void changedSource_hasADifferentIdentity() throws IOException {
     String before = read().at("/source/sha256").asText();
     Files.writeString(root.resolve("target/left-out"), "result");
     begin();

@@ -51,7 +51,7 @@ class RepositoryTest {
   }
 
   @Test
-  void missingSources_areNamed() throws IOException {
+  void missingSources_areNamedInTheError() throws IOException {
     Files.delete(file("fence-core", "-sources.jar"));
 
     assertThatThrownBy(repository::requirePublishedModules)
@@ -67,7 +67,7 @@ class RepositoryTest {
   }
 
   @Test
-  void pomWithAPropertyOfTheParent_isRefused() throws IOException {
+  void pomWithAnInheritedProperty_isRefused() throws IOException {
     write(Published.BOM, ".pom", POM.formatted("<version>${revision}</version>"));
 
     assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("fence-bom-1.pom");
@@ -75,7 +75,7 @@ class RepositoryTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"<url>u</url> <inc", "<connection>scm:git:u", "<name>a</name>"})
-  void pomThatMavenCentralRefuses_isRefused(String needed) throws IOException {
+  void pomWithoutRequiredMetadata_isRefused(String needed) throws IOException {
     String emptied = needed.replaceFirst("(>|scm:git:)u", "$1").replaceFirst(">a<", "><");
     write("fence-core", ".pom", POM.formatted("").replace(needed, emptied));
 
@@ -84,7 +84,7 @@ class RepositoryTest {
   }
 
   @Test
-  void moduleThatIsNotPublished_isFound() throws IOException {
+  void unpublishedModule_isDetected() throws IOException {
     write("test-support", ".pom", "<project/>");
 
     assertThatThrownBy(repository::requirePublishedModules).hasMessageContaining("test-support");

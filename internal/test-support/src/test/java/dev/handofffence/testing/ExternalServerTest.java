@@ -8,7 +8,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 class ExternalServerTest {
 
   @Test
-  void urlOfAnotherForm_isRefusedWithoutShowingIt() {
+  void malformedUrl_isRejectedWithoutRevealingIt() {
     ExternalServer server = new ExternalServer("postgres://me:secret@host/db");
 
     assertThatThrownBy(() -> server.configure(new PGSimpleDataSource()))

@@ -9,7 +9,7 @@ final class Failures {
 
   private Failures() {}
 
-  /** Returns the SQLSTATE that the call fails with; a call that does not fail fails the test. */
+  /** Asserts that the call throws and returns the SQLSTATE. */
   static String sqlState(Executable failing) {
     return assertThrows(SQLException.class, failing).getSQLState();
   }

@@ -13,11 +13,11 @@ class PostgresServerTest {
   private final PostgresServer server = PostgresServer.shared();
 
   @Test
-  void template_isFilledOnceAndCopied() throws SQLException {
-    AtomicInteger fillings = new AtomicInteger();
+  void template_isInitializedOnceAndCopied() throws SQLException {
+    AtomicInteger initializations = new AtomicInteger();
     DatabaseInitializer initializer =
         superuser -> {
-          fillings.incrementAndGet();
+          initializations.incrementAndGet();
           execute(superuser, "CREATE TABLE filled AS SELECT 7 AS n");
         };
 
@@ -25,13 +25,13 @@ class PostgresServerTest {
     String second = server.createDatabase("filled", initializer);
     execute(server.superuser(first), "UPDATE filled SET n = 8");
 
-    assertThat(fillings).hasValue(1);
+    assertThat(initializations).hasValue(1);
     assertThat(ask(server.superuser(first), "SELECT n FROM filled")).isEqualTo("8");
     assertThat(ask(server.superuser(second), "SELECT n FROM filled")).isEqualTo("7");
   }
 
   @Test
-  void session_isFarFromUtc() throws SQLException {
+  void session_usesANonUtcTimeZone() throws SQLException {
     DataSource superuser = server.superuser(server.createDatabase());
 
     assertThat(ask(superuser, "SHOW TIME ZONE")).isEqualTo("Asia/Kathmandu");
@@ -51,7 +51,7 @@ class PostgresServerTest {
 
   @Test
   @Tag("slow")
-  void durable_survivesACrashAndARestart() throws SQLException {
+  void durableServer_survivesACrashAndARestart() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());
       assertThat(ask(superuser, "SHOW fsync")).isEqualTo("on");
@@ -73,7 +73,7 @@ class PostgresServerTest {
 
   @Test
   @Tag("slow")
-  void restored_hasForgottenWhatWasCommittedSinceTheBackup() throws SQLException {
+  void restore_discardsCommitsAfterTheBackup() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());
       execute(superuser, "CREATE TABLE kept AS SELECT 7 AS n");

@@ -42,7 +42,7 @@ class ServerFactsTest {
   }
 
   @Test
-  void laterFacts_joinEarlierOnes() throws IOException {
+  void laterFacts_areMergedWithEarlierOnes() throws IOException {
     facts.record(Map.of("kind", "embedded"));
     facts.record(Map.of("version", "16"));
 
@@ -50,13 +50,13 @@ class ServerFactsTest {
   }
 
   @Test
-  void externalServer_saysSoAndKeepsItsUrl() {
+  void externalServer_isRecordedWithoutItsUrl() {
     assertThat(new ExternalServer("jdbc:postgresql://host/db?password=secret").facts())
         .isEqualTo(Map.of("kind", "external"));
   }
 
   @Test
-  void timeout_hasItsSourceAndItsOwner() throws IOException, SQLException {
+  void timeout_isRecordedWithSourceAndOwner() throws IOException, SQLException {
     PostgresServer server = PostgresServer.shared();
     String database = server.createDatabase();
     DataSource superuser = server.superuser(database);

@@ -36,7 +36,7 @@ class WireCountTest {
   }
 
   @Test
-  void statementsInOne_areOneRoundTrip() throws SQLException {
+  void multiStatementQuery_isOneRoundTrip() throws SQLException {
     try (var three = connection.prepareStatement(THREE)) {
       assertThat(proxy.count(three::execute)).isEqualTo(new WireCount(1, 3, 3));
     }
@@ -65,7 +65,7 @@ class WireCountTest {
   }
 
   @Test
-  void begin_isPartOfTheFirstRoundTripAndCommitItsOwn() throws SQLException {
+  void commit_addsARoundTripButBeginDoesNot() throws SQLException {
     connection.setAutoCommit(false);
 
     assertThat(proxy.count(() -> execute("SELECT 1"))).isEqualTo(new WireCount(1, 1, 2));
@@ -95,7 +95,7 @@ class WireCountTest {
   }
 
   @Test
-  void connections_areCountedApart() throws SQLException {
+  void connections_areCountedSeparately() throws SQLException {
     WireCount before = proxy.counts(connection);
     try (Connection other = server.superuser(database, proxy).getConnection();
         var statement = other.createStatement()) {

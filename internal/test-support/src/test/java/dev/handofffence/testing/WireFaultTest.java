@@ -62,7 +62,7 @@ class WireFaultTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
-  void cutAfterCommit_leavesTheRowAndTheClientUncertain(int earlierCommits) throws SQLException {
+  void cutAfterCommit_commitsButFailsTheClient(int earlierCommits) throws SQLException {
     commit(earlierCommits);
     WireFault cut = proxy.cut(after("COMMIT"));
     execute(connection, "INSERT INTO kept VALUES (1)");
@@ -75,7 +75,7 @@ class WireFaultTest {
   }
 
   @Test
-  void cutAfterStatement_findsItsImplicitTransactionCommitted() throws SQLException {
+  void cutAfterStatement_commitsTheImplicitTransaction() throws SQLException {
     connection.setAutoCommit(true);
     proxy.cut(after(sql -> sql.contains("INSERT")));
 
@@ -120,7 +120,7 @@ class WireFaultTest {
   }
 
   @Test
-  void heldAfter_canStillBeCut() throws Exception {
+  void heldResponse_canStillBeCut() throws Exception {
     try (WireFault held = proxy.hold(after("SELECT 'asked'"))) {
       Future<String> state =
           client.submit(() -> sqlState(() -> execute(connection, "SELECT 'asked'")));
@@ -182,7 +182,7 @@ class WireFaultTest {
   }
 
   @Test
-  void proxyClosed_cutsWhoeverIsHeld() throws Exception {
+  void close_disconnectsHeldConnections() throws Exception {
     WireFault held = proxy.hold(before("COMMIT"));
     execute(connection, "INSERT INTO kept VALUES (1)");
     Future<String> state = client.submit(() -> sqlState(connection::commit));

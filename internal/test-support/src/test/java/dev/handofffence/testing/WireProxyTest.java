@@ -77,7 +77,7 @@ class WireProxyTest {
   }
 
   @Test
-  void delay_isPaidOncePerRoundTrip() throws SQLException {
+  void delay_appliesOncePerRoundTrip() throws SQLException {
     Duration oneWay = Duration.ofMillis(50);
     try (WireProxy proxy = server.proxy(oneWay);
         Connection connection = connect(proxy);

@@ -186,7 +186,7 @@ class FenceTest {
   }
 
   @Test
-  void truncatedList_saysSo() {
+  void truncatedList_printsANotice() {
     run("batch-1", "lost");
     run("batch-2", "lost");
 

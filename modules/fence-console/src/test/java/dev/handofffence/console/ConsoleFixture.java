@@ -128,10 +128,12 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   void runDue(WorkContract<String, String> contract, WorkExit<String> exit) {
-    Worker.builder(queue()).register(new Always(contract, exit)).runOnce(10, Duration.ofMinutes(5));
+    Worker.builder(queue())
+        .register(new FixedExitExecutor(contract, exit))
+        .runOnce(10, Duration.ofMinutes(5));
   }
 
-  private record Always(WorkContract<String, String> contract, WorkExit<String> exit)
+  private record FixedExitExecutor(WorkContract<String, String> contract, WorkExit<String> exit)
       implements WorkExecutor<String, String> {
 
     @Override

@@ -19,7 +19,7 @@ class ConsolePageTest {
           "^```java (ConsoleMain.java)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
-  void exampleOfThePage_compiles(@TempDir Path folder) throws IOException {
+  void documentedExample_compiles(@TempDir Path folder) throws IOException {
     Matcher example = FILE.matcher(Files.readString(Path.of("../../docs/console.md")));
     assertThat(example.find()).isTrue();
     Path file = Files.writeString(folder.resolve(example.group(1)), example.group(2));

@@ -58,7 +58,7 @@ class FenceConsoleTest {
   }
 
   @Test
-  void formThatIsReplayedLater_changesNothing() {
+  void replayedForm_changesNothing() {
     UUID work = FIXTURE.failed("order-replay");
     Map<String, String> used = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     FIXTURE.post("anna", "/work/" + work, used);
@@ -135,7 +135,7 @@ class FenceConsoleTest {
         "Origin=https://evil.example",
         "Origin=null"
       })
-  void formOfAnotherSite_isRefused(String header) {
+  void crossSiteForm_isRefused(String header) {
     UUID work = FIXTURE.failed("order-" + header.replaceAll("[^A-Za-z]", ""));
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
 
@@ -144,7 +144,7 @@ class FenceConsoleTest {
   }
 
   @Test
-  void viewerWhoPosts_isRefusedByConsoleAndDatabase() {
+  void postByAViewer_isRefusedByConsoleAndDatabase() {
     UUID work = FIXTURE.failed("order-viewer");
     assertThat(FIXTURE.get("vera", "/work/" + work).body())
         .contains("You have read-only access")
@@ -167,7 +167,7 @@ class FenceConsoleTest {
   }
 
   @Test
-  void markupInAPayload_isText() {
+  void markupInAPayload_isEscaped() {
     UUID work =
         FIXTURE.run(
             "order-markup",
@@ -190,7 +190,7 @@ class FenceConsoleTest {
   }
 
   @Test
-  void markupInAReason_isText() {
+  void markupInAReason_isEscaped() {
     UUID work = FIXTURE.failed("order-reason");
     Map<String, String> form = actionForm(FIXTURE.get("anna", "/work/" + work), "retry");
     form.put("reason", "<img src=x onerror=alert(1)>");
@@ -278,7 +278,7 @@ class FenceConsoleTest {
   }
 
   @Test
-  void unknownPagesAndWork_areNotFound() {
+  void unknownPagesAndJobs_areNotFound() {
     assertThat(FIXTURE.get("vera", "/other").statusCode()).isEqualTo(404);
     assertThat(FIXTURE.get("vera", "/work/" + UUID.randomUUID()).statusCode()).isEqualTo(404);
     assertThat(FIXTURE.get("vera", "/work/x").statusCode()).isEqualTo(404);

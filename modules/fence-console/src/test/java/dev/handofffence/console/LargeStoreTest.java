@@ -33,7 +33,7 @@ class LargeStoreTest {
   }
 
   private void assertBoundedReads(int finished) {
-    UUID suspended = fixture.ambiguousJob("order-in-doubt");
+    UUID suspended = fixture.ambiguousJob("order-ambiguous");
     fixture.failed("order-failed");
     fixture.writeSucceeded(finished);
     assertBoundedReads("just grown to " + finished, suspended);
@@ -46,7 +46,7 @@ class LargeStoreTest {
         List.of(
             "/",
             "/work",
-            "/work?q=order-in-doubt",
+            "/work?q=order-ambiguous",
             "/work?q=finished-50000",
             "/work?state=needs_attention",
             "/work?state=failed&since=hour",

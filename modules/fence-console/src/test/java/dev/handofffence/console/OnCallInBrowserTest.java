@@ -166,7 +166,7 @@ class OnCallInBrowserTest {
   }
 
   @Test
-  void conflict_isAcknowledgedAndTheAnswerStaysYes() {
+  void conflict_isAcknowledgedAndTheEffectIsStillShown() {
     find("payout-conflict");
     PageChecks.at(page, "conflict");
     submit("Acknowledge");

@@ -56,7 +56,7 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void transactionalExecutor_isNamed() {
+  void transactionalExecutor_isNamedInTheError() {
     FailureAnalysis analysis = startWith(DEPLOY, OneDatabase.class, Locked.class);
     assertThat(analysis.getDescription())
         .contains("'chargeCard'")
@@ -99,7 +99,7 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void missingTransactionManager_isNamed() {
+  void missingTransactionManager_isNamedInTheError() {
     assertThat(startWith(DEPLOY, NoManager.class, Ping.class).getAction())
         .startsWith("Define a JdbcTransactionManager");
   }

@@ -31,7 +31,7 @@ class SpringPageTest {
       Pattern.compile("^```\\w+ (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
-  void threeFiles_chargeACard(@TempDir Path folder) throws Exception {
+  void tutorial_chargesACard(@TempDir Path folder) throws Exception {
     assertThat(write("spring.md", folder)).isEqualTo(3);
     Path classes = Files.createDirectory(folder.resolve("classes"));
     compile(folder.resolve("src/main/java/shop/Shop.java"), classes);
@@ -60,12 +60,12 @@ class SpringPageTest {
   }
 
   @Test
-  void beanForTheConsole_compiles(@TempDir Path folder) throws IOException {
+  void consoleBean_compiles(@TempDir Path folder) throws IOException {
     write("console.md", folder);
     compile(folder.resolve("ConsoleAccess.java"), folder);
   }
 
-  /** Writes the files of a page; returns how many there are. */
+  /** Writes the page's files and returns their number. */
   private static int write(String page, Path folder) throws IOException {
     int files = 0;
     for (Matcher block = FILE.matcher(Files.readString(PAGES.resolve(page)));

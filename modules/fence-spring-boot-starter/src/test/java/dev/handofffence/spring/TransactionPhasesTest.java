@@ -44,7 +44,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** A write that returns is stored, with every transaction manager, pool setting and phase. */
+/** No write is silently lost, whatever the transaction manager, pool setting and phase. */
 class TransactionPhasesTest {
 
   private static final TestDatabase DATABASE = TestDatabase.create();

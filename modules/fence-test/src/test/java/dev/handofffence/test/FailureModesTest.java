@@ -167,7 +167,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void reconcilerThatGuesses_isFound() {
+  void reconcilerThatGuesses_isDetected() {
     Reconciled executor =
         new Reconciled(
             work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
@@ -177,7 +177,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void sendInsideTheCallback_isFound() {
+  void sendInsideTheCallback_isDetected() {
     assertMistake(
         Mistake.SENT_IN_CALLBACK,
         "no fault was injected",
@@ -186,7 +186,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void sendBeforeTheHandoff_isFound() {
+  void sendBeforeTheHandoff_isDetected() {
     assertMistake(
         Mistake.SENT_BEFORE_HANDOFF,
         "no fault was injected",
@@ -197,7 +197,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void sendWithoutHandoff_isFound() {
+  void sendWithoutHandoff_isDetected() {
     assertMistake(
         Mistake.SENT_WITHOUT_HANDOFF,
         "no fault was injected",
@@ -205,7 +205,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void retryBeforeEffectAfterSend_isFound() {
+  void retryBeforeEffectAfterSend_isDetected() {
     assertMistake(
         Mistake.UNREPORTED_EFFECT,
         "the provider's response was lost (IllegalStateException)",
@@ -230,7 +230,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void clientTimeoutTreatedAsFailure_isFound() {
+  void clientTimeoutTreatedAsFailure_isDetected() {
     final class BankTimeout extends RuntimeException {
       private static final long serialVersionUID = 1L;
     }
@@ -245,7 +245,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void randomKey_isFound() {
+  void randomKey_isDetected() {
     assertMistake(
         Mistake.WRONG_KEY,
         "no fault was injected",
@@ -253,7 +253,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void swallowedException_isFound() {
+  void swallowedException_isDetected() {
     assertMistake(
         Mistake.FALSE_SUCCESS,
         "the provider failed before its effect (IllegalStateException)",
@@ -270,7 +270,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void ledgerRowTreatedAsDenial_isFound() {
+  void ledgerRowTreatedAsDenial_isDetected() {
     assertMistake(
         Mistake.RETRY_DENIED,
         "another worker took over between commit and send",
@@ -302,7 +302,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void changedParametersAndShortKeyLifetime_areFound() {
+  void changedParametersAndShortKeyLifetime_areDetected() {
     bank.keyLifetime(Duration.ofHours(6));
     Executor executor =
         new Executor(
@@ -345,7 +345,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void failingCompletionCallback_isFound() {
+  void failingCompletionCallback_isDetected() {
     assertThatThrownBy(() -> check(new BrokenCallback(CONTRACT.notifyOnCompletion(), bank)))
         .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
@@ -369,7 +369,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void secondSend_isFound() {
+  void secondSend_isDetected() {
     assertMistake(
         Mistake.SENT_TWICE,
         "no fault was injected",
@@ -377,7 +377,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void ignoredToken_isFound() {
+  void ignoredToken_isDetected() {
     assertMistake(
         Mistake.IGNORED_TOKEN,
         "the token was canceled between commit and send",
@@ -388,7 +388,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void stateInAField_isFound() {
+  void stateInAField_isDetected() {
     UUID[] field = new UUID[1];
     assertMistake(
         Mistake.SHARED_STATE,
@@ -403,7 +403,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void providerWithoutDeduplication_isFound() {
+  void providerWithoutDeduplication_isDetected() {
     FakeProvider<String> unkeyed = FakeProvider.unkeyed(() -> "ch_1");
     worker.register(
         new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(unkeyed::call)));
@@ -413,7 +413,7 @@ final class FailureModesTest {
   }
 
   @Test
-  void requestThatFailsAnyway_isRefused() {
+  void requestThatFailsWithoutFaults_isRefused() {
     Executor denied =
         new Executor(CONTRACT, work -> work.handOff(tx -> false).thenSend(bank::call));
     assertThatThrownBy(() -> check(denied)).hasMessageEndingWith("this one is FAILED (denied)");

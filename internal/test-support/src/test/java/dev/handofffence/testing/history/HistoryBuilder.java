@@ -34,7 +34,7 @@ final class HistoryBuilder {
   private HistoryBuilder() {}
 
   /** A job row without a dispatch row. */
-  static HistoryBuilder accepted(String safety) {
+  static HistoryBuilder enqueued(String safety) {
     Contract contract =
         new Contract(
             safety,
@@ -54,25 +54,25 @@ final class HistoryBuilder {
             new Work(at(0), contract, false));
   }
 
-  /** Waits for its next attempt. */
+  /** A job that is waiting for its next attempt. */
   static HistoryBuilder ready(String safety) {
-    return accepted(safety).and(row("ready", false, null));
+    return enqueued(safety).and(row("ready", false, null));
   }
 
   /** A valid, successful history. */
   static HistoryBuilder succeeded(String safety) {
-    return accepted(safety).and(permit(1, 1, "applied", 10, 60)).and(attempt(1));
+    return enqueued(safety).and(permit(1, 1, "applied", 10, 60)).and(attempt(1));
   }
 
-  /** Its only attempt ended without an effect. */
+  /** A finished job whose only attempt had no effect. */
   static HistoryBuilder ended(String state) {
-    return accepted("provider_keyed")
+    return enqueued("provider_keyed")
         .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
   }
 
   /** The job is suspended after an attempt with an ambiguous outcome. */
   static HistoryBuilder ambiguous(String safety) {
-    return accepted(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
+    return enqueued(safety).and(permit(1, 1, "unresolved", 10, 60), row("suspended", true, null));
   }
 
   /** Alice begins, hands off and sends. */
@@ -93,7 +93,7 @@ final class HistoryBuilder {
     return new Permit(at(from), generation, attempt, 1, ALICE, state, at(until));
   }
 
-  static Permit held(UUID worker) {
+  static Permit admittedPermit(UUID worker) {
     return new Permit(at(10), 1, 1, 1, worker, "admitted", null);
   }
 

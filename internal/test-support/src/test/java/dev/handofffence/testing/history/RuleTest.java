@@ -3,13 +3,13 @@ package dev.handofffence.testing.history;
 import static dev.handofffence.testing.history.HistoryBuilder.ALICE;
 import static dev.handofffence.testing.history.HistoryBuilder.BOB;
 import static dev.handofffence.testing.history.HistoryBuilder.WORK;
-import static dev.handofffence.testing.history.HistoryBuilder.accepted;
+import static dev.handofffence.testing.history.HistoryBuilder.admittedPermit;
 import static dev.handofffence.testing.history.HistoryBuilder.ambiguous;
 import static dev.handofffence.testing.history.HistoryBuilder.at;
 import static dev.handofffence.testing.history.HistoryBuilder.attempt;
 import static dev.handofffence.testing.history.HistoryBuilder.effect;
 import static dev.handofffence.testing.history.HistoryBuilder.ended;
-import static dev.handofffence.testing.history.HistoryBuilder.held;
+import static dev.handofffence.testing.history.HistoryBuilder.enqueued;
 import static dev.handofffence.testing.history.HistoryBuilder.leased;
 import static dev.handofffence.testing.history.HistoryBuilder.permit;
 import static dev.handofffence.testing.history.HistoryBuilder.ready;
@@ -49,12 +49,12 @@ class RuleTest {
 
   private static final UUID OTHER = UUID.fromString("00000000-0000-0000-0000-00000000000f");
 
-  private static final Map<Rule, HistoryBuilder> BROKEN = new EnumMap<>(Rule.class);
-  private static final Map<Rule, HistoryBuilder> SOUND = new EnumMap<>(Rule.class);
+  private static final Map<Rule, HistoryBuilder> VIOLATING = new EnumMap<>(Rule.class);
+  private static final Map<Rule, HistoryBuilder> VALID = new EnumMap<>(Rule.class);
 
-  private static void rule(Rule rule, HistoryBuilder broken, HistoryBuilder sound) {
-    BROKEN.put(rule, broken);
-    SOUND.put(rule, sound);
+  private static void rule(Rule rule, HistoryBuilder violating, HistoryBuilder valid) {
+    VIOLATING.put(rule, violating);
+    VALID.put(rule, valid);
   }
 
   static {
@@ -77,7 +77,7 @@ class RuleTest {
         Rule.AMBIGUOUS_JOB_NEVER_FAILS,
         ended("failed").and(permit(2, 2, "unresolved", 160, 200)),
         ended("failed").and(permit(2, 2, "no_effect", 160, 200)));
-    rule(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT, accepted("idempotent"), succeeded("idempotent"));
+    rule(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT, enqueued("idempotent"), succeeded("idempotent"));
     rule(
         Rule.EVERY_JOB_FINISHES,
         ambiguous("manual_resolution").and(new AtRest(at(900))),
@@ -114,14 +114,14 @@ class RuleTest {
         ambiguous("idempotent").and(permit(2, 1, "unresolved", 60, 300)));
     rule(
         Rule.CLAIM_AND_PERMIT_ARE_ATOMIC,
-        accepted("idempotent").and(leased(500), held(BOB)),
-        accepted("idempotent").and(leased(500), held(ALICE)));
+        enqueued("idempotent").and(leased(500), admittedPermit(BOB)),
+        enqueued("idempotent").and(leased(500), admittedPermit(ALICE)));
     rule(
         Rule.NO_PERMIT_NO_EFFECT,
-        accepted("idempotent")
-            .and(leased(500), held(ALICE), new Invocation(at(20), ALICE, 1, false)),
-        accepted("idempotent")
-            .and(leased(500), held(ALICE), new Invocation(at(20), ALICE, 1, true)));
+        enqueued("idempotent")
+            .and(leased(500), admittedPermit(ALICE), new Invocation(at(20), ALICE, 1, false)),
+        enqueued("idempotent")
+            .and(leased(500), admittedPermit(ALICE), new Invocation(at(20), ALICE, 1, true)));
     rule(
         Rule.ONE_INVOCATION_PER_PERMIT,
         ambiguous("idempotent").and(attempt(1)).and(new Invocation(at(70), ALICE, 1, true)),
@@ -137,14 +137,14 @@ class RuleTest {
             .without(Effect.class));
     rule(
         Rule.LEASE_IS_BOUNDED,
-        accepted("idempotent").and(leased(5_011), held(ALICE)),
-        accepted("idempotent").and(leased(5_010), held(ALICE)));
+        enqueued("idempotent").and(leased(5_011), admittedPermit(ALICE)),
+        enqueued("idempotent").and(leased(5_010), admittedPermit(ALICE)));
     rule(
         Rule.SUCCESS_MATCHES_ITS_CLAIM,
-        accepted("idempotent")
+        enqueued("idempotent")
             .and(permit(1, 1, "unresolved", 10, 60), permit(2, 2, "applied", 160, 200))
             .and(attempt(1)),
-        accepted("idempotent")
+        enqueued("idempotent")
             .and(permit(1, 1, "applied", 10, 60), permit(2, 2, "unresolved", 160, 200))
             .and(attempt(1)));
     rule(
@@ -246,8 +246,8 @@ class RuleTest {
         new Fact.Run(at(0), at(0), 1, at(9), at(9)));
   }
 
-  private static void boundary(Rule rule, Fact broken, Fact sound) {
-    rule(rule, succeeded("idempotent").and(broken), succeeded("idempotent").and(sound));
+  private static void boundary(Rule rule, Fact violating, Fact valid) {
+    rule(rule, succeeded("idempotent").and(violating), succeeded("idempotent").and(valid));
   }
 
   private static HistoryBuilder delayed() {
@@ -266,14 +266,14 @@ class RuleTest {
 
   @ParameterizedTest
   @EnumSource
-  void brokenHistory_isReported(Rule rule) {
-    assertThat(rule.breaches(requireNonNull(BROKEN.get(rule)).history())).isNotEmpty();
+  void violatingHistory_isReported(Rule rule) {
+    assertThat(rule.breaches(requireNonNull(VIOLATING.get(rule)).history())).isNotEmpty();
   }
 
   @ParameterizedTest
   @EnumSource
-  void historyThatJustHolds_breaksNoRuleAtAll(Rule rule) {
-    assertThat(HistoryChecker.violations(requireNonNull(SOUND.get(rule)).history())).isEmpty();
+  void borderlineValidHistory_violatesNoRule(Rule rule) {
+    assertThat(HistoryChecker.violations(requireNonNull(VALID.get(rule)).history())).isEmpty();
   }
 
   /** Fails if the protocol changes a sentence that a rule quotes. */
@@ -286,7 +286,7 @@ class RuleTest {
   }
 
   @Test
-  void effectOfAFinishedJobThatRanAgain_mayBeLostWithARestore() {
+  void effectOfARetriedJob_mayBeLostWithARestore() {
     HistoryBuilder again = ended("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
 
     assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(again.history())).isNotEmpty();
@@ -297,14 +297,14 @@ class RuleTest {
   }
 
   @Test
-  void endAfterARestore_isStillWrongWithAnEffectThatWasLost() {
+  void finalStateAfterARestore_mustAccountForLostEffects() {
     HistoryBuilder ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
 
     assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(ended.history())).isNotEmpty();
   }
 
   @Test
-  void missingCompletionCallback_isReportedWhenThereWasTime() {
+  void missingCompletionCallback_isReportedOnceOverdue() {
     assertThat(HistoryChecker.violations(ended("failed").and(new AtRest(at(900))).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
@@ -348,7 +348,7 @@ class RuleTest {
   }
 
   @Test
-  void permitLostWithARestoredStore_isNoViolation() {
+  void permitLostWithARestoredStore_isNotAViolation() {
     HistoryBuilder lost =
         ready("idempotent")
             .and(attempt(1))
@@ -362,32 +362,32 @@ class RuleTest {
 
   @Test
   void jobClaimedAfterItsDeadline_hasAnOwnerlessLeaseAndNoPermit() {
-    HistoryBuilder taken =
-        accepted("idempotent")
+    HistoryBuilder claimed =
+        enqueued("idempotent")
             .and(new Dispatch(at(0), "leased", 1, 1, false, at(9), new Lease(null, at(9), at(9))));
 
-    assertThat(HistoryChecker.violations(taken.history())).isEmpty();
+    assertThat(HistoryChecker.violations(claimed.history())).isEmpty();
   }
 
   @Test
-  void proofOfNoEffect_settlesEarlierPermitsAgain() {
-    HistoryBuilder proven =
+  void evidenceOfNoEffect_settlesEarlierPermitsAgain() {
+    HistoryBuilder resolved =
         ended("failed")
             .without(Permit.class)
             .and(permit(1, 1, "no_effect", 10, 900), permit(2, 2, "no_effect", 160, 900));
 
-    assertThat(HistoryChecker.violations(proven.history())).isEmpty();
+    assertThat(HistoryChecker.violations(resolved.history())).isEmpty();
   }
 
   @Test
-  void successByADecision_needsAnEffectOfAnyClaim() {
-    HistoryBuilder decided =
-        accepted("manual_resolution")
+  void resolvedSuccess_requiresAnEffectFromSomeClaim() {
+    HistoryBuilder resolved =
+        enqueued("manual_resolution")
             .and(permit(1, 1, "applied", 10, 600), new Event(at(600), "applied", 1, "ann", null));
-    assertThat(HistoryChecker.violations(decided.history()))
+    assertThat(HistoryChecker.violations(resolved.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.SUCCESS_MATCHES_ITS_CLAIM);
 
-    assertThat(HistoryChecker.violations(decided.and(attempt(1)).history())).isEmpty();
+    assertThat(HistoryChecker.violations(resolved.and(attempt(1)).history())).isEmpty();
   }
 }

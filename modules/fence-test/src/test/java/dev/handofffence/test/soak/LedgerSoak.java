@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Charges orders under failovers, expiring keys, late outcomes and a random operator, and judges
- * the result by the provider's ledger.
+ * Charges orders under failovers, expiring keys, late outcomes and a random operator, and checks
+ * the result against the provider's ledger.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.minutes=15}.
  * {@code -Dsoak.seed} starts with the random choices of an earlier round.

@@ -14,7 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Provokes every hazard once, in random order and among random events, then finishes all jobs. */
+/** Triggers every hazard once, in random order and among random events, then finishes all jobs. */
 final class Round {
 
   private static final List<ProviderSafety> SAFETIES = List.of(ProviderSafety.values());

@@ -9,23 +9,23 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /** An in-process worker that runs one job and blocks at a breakpoint. */
-final class HeldWorker implements Breakpoints {
+final class BlockedWorker implements Breakpoints {
 
   private final Breakpoint breakpoint;
   private final CountDownLatch arrived = new CountDownLatch(1);
   private final CountDownLatch resumed = new CountDownLatch(1);
   private final Background<RunResult> run;
 
-  private HeldWorker(CrashFixture fixture, Breakpoint breakpoint) {
+  private BlockedWorker(CrashFixture fixture, Breakpoint breakpoint) {
     this.breakpoint = breakpoint;
     this.run = Background.start(() -> fixture.worker(this).runOnce(1, Duration.ofMinutes(5)));
   }
 
   /** Starts an in-process worker and waits until its attempt reaches the breakpoint. */
-  static HeldWorker at(Breakpoint breakpoint, CrashFixture fixture) throws InterruptedException {
-    HeldWorker worker = new HeldWorker(fixture, breakpoint);
+  static BlockedWorker at(Breakpoint breakpoint, CrashFixture fixture) throws InterruptedException {
+    BlockedWorker worker = new BlockedWorker(fixture, breakpoint);
     if (!worker.arrived.await(300, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("No attempt came to the stop " + breakpoint);
+      throw new IllegalStateException("No attempt reached the breakpoint " + breakpoint);
     }
     return worker;
   }
@@ -36,7 +36,7 @@ final class HeldWorker implements Breakpoints {
     return run.result();
   }
 
-  void end() {
+  void finish() {
     try {
       resume();
     } catch (Exception e) {
