@@ -853,6 +853,20 @@
       </build>
     </profile>
 
+    <!-- mvn -Pcitus -pl consumer-it -am: runs only the Citus tests, on FENCE_CITUS_URL or in Docker. See docs/citus.md. -->
+    <profile>
+      <id>citus</id>
+      <properties>
+        <errorprone.main>-proc:none</errorprone.main>
+        <enforcer.skip>true</enforcer.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+        <skipTests>true</skipTests>
+      </properties>
+      <build>
+        <defaultGoal>test</defaultGoal>
+      </build>
+    </profile>
+
     <!-- NullAway's JSpecify mode needs a newer javac than 17. The pinned formatter does not run on JDK 25. -->
     <profile>
       <id>jdk25</id>

@@ -112,6 +112,27 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>citus</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>false</skipTests>
+              <failIfNoTests>true</failIfNoTests>
+              <!-- The tests crash the cluster that they share. -->
+              <forkCount>1</forkCount>
+              <includes>
+                <include>**/Citus*IT.java</include>
+              </includes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- The quickstart does not use this module. -->
     <profile>
       <id>quickstart</id>

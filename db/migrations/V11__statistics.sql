@@ -1,6 +1,7 @@
 -- Rollups for the console and the CLI. Workers count attempts in memory and add them with their heartbeat.
 -- Each value is stored once per resolution, so a query reads a bounded number of rows per contract.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE TABLE durable.attempt_rollup
 (

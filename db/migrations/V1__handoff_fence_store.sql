@@ -20,6 +20,9 @@ $$;
 -- lock_exclusively(), which does not exist yet.
 SELECT pg_advisory_xact_lock(7521414230330205697);
 
+-- Every migration also keeps Citus from copying its objects to the data nodes. Without Citus, the setting has no effect.
+SET LOCAL citus.enable_ddl_propagation = off;
+
 -- CREATE SCHEMA IF NOT EXISTS would require CREATE on the database even when the schema exists.
 DO
 $$

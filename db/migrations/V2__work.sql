@@ -7,6 +7,7 @@
 -- Hot-path tables have no foreign keys and few CHECK constraints: only the library writes to them, and each check adds
 -- measurable cost.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE TYPE durable.provider_safety AS ENUM ('idempotent', 'provider_keyed', 'reconcile_before_retry', 'manual_resolution');
 CREATE TYPE durable.dispatch_state AS ENUM ('ready', 'leased', 'suspended');

@@ -1,5 +1,6 @@
 -- Views for polling, job state and job history.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 -- Polling crosses scopes, so its view exposes no application data. Unlike a function, a view is planned as part of the
 -- calling query. It reads with the owner's privileges, so row-level security does not apply.

@@ -1,6 +1,7 @@
 -- The retention and erasure functions. Jobs are purged one batch and one scope at a time, using a cursor. Job ids are
 -- time-ordered, so a range scan skips jobs that are too recent.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE FUNCTION durable.first_id_at(instant timestamptz) RETURNS uuid
     LANGUAGE sql IMMUTABLE

@@ -1,6 +1,7 @@
 -- The privileges of each service role. db/roles/grant-roles.sql grants them, and WorkStore.check() verifies them.
 -- A migration that adds a privilege replaces this view. Keep one row per object and privilege, sorted by object.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 -- Column privileges on this view record which role provides each service. They survive the renaming of a role, and cannot
 -- be granted accidentally by GRANT ON ALL TABLES or by default privileges.

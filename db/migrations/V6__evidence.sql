@@ -1,5 +1,6 @@
 -- Evidence that arrives outside a live claim, and the conflicts that it reveals.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE TABLE durable.outcome
 (

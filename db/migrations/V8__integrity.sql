@@ -1,5 +1,6 @@
 -- Finds damage that causes empty results instead of errors: row-level security that hides the queue, and partial copies.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 -- Without full_scan, it reads only the catalog and 100 unfinished jobs, so workers can call it regularly.
 CREATE FUNCTION durable.integrity_problems(full_scan boolean) RETURNS text[]
@@ -22,7 +23,7 @@ BEGIN
                                            ('its owner does not own the tables',
                                             c.relkind = 'v' AND NOT pg_has_role(c.relowner, table_owner, 'USAGE'))) AS p (problem, applies)
                       WHERE c.relnamespace = 'durable'::regnamespace AND p.applies
-                      ORDER BY 1);
+                      ORDER BY 1) || durable.citus_problems(full_scan);
     IF problems <> '{}' THEN
         RETURN problems; -- hidden rows would be reported as missing
     END IF;

@@ -4,6 +4,7 @@
 -- functions because limits span scopes, and because state must be read in a statement after its lock is acquired.
 -- In this file, scope key 0 means all scopes, and a limit of 0 means unlimited.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+SET LOCAL citus.enable_ddl_propagation = off;
 
 CREATE TABLE durable.provider
 (

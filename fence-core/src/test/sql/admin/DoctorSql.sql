@@ -95,7 +95,7 @@ where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off
 union all
 select 'standby', 'on' where pg_is_in_recovery()
 union all
-select 'citus', e.extversion from pg_catalog.pg_extension e where e.extname = 'citus'
+select 'citus.recover_2pc_interval', 'off' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
 ;
 
 -- DoctorSql.SETTINGS

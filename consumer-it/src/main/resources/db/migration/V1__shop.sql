@@ -6,11 +6,12 @@ CREATE TABLE customer
 
 CREATE TABLE orders
 (
-    id           uuid PRIMARY KEY,
+    id           uuid    NOT NULL,
     customer_id  integer NOT NULL REFERENCES customer,
     amount_cents bigint  NOT NULL,
     payment      text,
-    reference    text
+    reference    text,
+    PRIMARY KEY (id, customer_id)
 );
 
 COMMENT ON COLUMN orders.payment IS 'The final state of the payment; null while it is in progress.';

@@ -34,14 +34,17 @@ record ChargeCard(PaymentProvider provider)
         .thenSend(key -> provider.charge(key, work.payload()));
   }
 
-  /** The row lock blocks a revocation until the handoff commits. */
+  /**
+   * The row lock blocks a revocation until the handoff commits. A missing row throws, so the job is
+   * retried: on Citus, the row may not be visible yet.
+   */
   private static boolean mayCharge(DSLContext tx, int customer) {
-    return Boolean.TRUE.equals(
-        tx.select(CUSTOMER.MAY_CHARGE)
-            .from(CUSTOMER)
-            .where(CUSTOMER.ID.eq(customer))
-            .forShare()
-            .fetchOne(CUSTOMER.MAY_CHARGE));
+    return tx.select(CUSTOMER.MAY_CHARGE)
+        .from(CUSTOMER)
+        .where(CUSTOMER.ID.eq(customer))
+        .forShare()
+        .fetchSingle()
+        .value1();
   }
 
   @Override
@@ -50,6 +53,8 @@ record ChargeCard(PaymentProvider provider)
         .set(ORDERS.PAYMENT, work.state().name())
         .set(ORDERS.REFERENCE, work.result().orElse(null))
         .where(ORDERS.ID.eq(work.payload().orderId()))
-        .execute();
+        .and(ORDERS.CUSTOMER_ID.eq(work.payload().customerId()))
+        .returning(ORDERS.ID)
+        .fetchSingle(); // throws if the order is not visible yet
   }
 }

@@ -22,6 +22,7 @@ class FailureModesTest {
     worker.verifyFailureModes(
         () -> {
           UUID order = UUID.randomUUID();
+          db.execute("insert into orders values (?, ?, 1999)", order, CUSTOMER_1);
           return ChargeCard.CONTRACT.request("order-" + order, new Charge(order, CUSTOMER_1, 1999));
         },
         bank);

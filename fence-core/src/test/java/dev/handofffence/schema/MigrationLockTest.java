@@ -66,6 +66,17 @@ class MigrationLockTest {
     }
   }
 
+  /** Citus cannot copy the functions to its data nodes unless the owner is a superuser. */
+  @ParameterizedTest
+  @MethodSource("scripts")
+  void script_disablesCitusDdlPropagation(String script) throws IOException {
+    try (InputStream in = getClass().getResourceAsStream("/durable/migration/" + script)) {
+      assertThat(in)
+          .asString(StandardCharsets.UTF_8)
+          .contains("SET LOCAL citus.enable_ddl_propagation = off;");
+    }
+  }
+
   @ParameterizedTest
   @MethodSource("scripts")
   void script_beginsWithTheLock(String script) throws IOException {

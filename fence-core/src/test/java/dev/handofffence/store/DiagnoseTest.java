@@ -31,17 +31,12 @@ class DiagnoseTest {
   }
 
   @Test
-  void citusExtension_isReported() {
-    assertThat(messages("Citus ")).isEmpty();
+  void citusWithoutTransactionRecovery_isReported() {
+    assertThat(messages("Citus")).isEmpty();
 
-    // The test server does not have Citus, so only its catalog entry is created.
-    database.execute(
-        """
-        INSERT INTO pg_extension (oid, extname, extowner, extnamespace, extrelocatable, extversion)
-        SELECT 1, 'citus', extowner, extnamespace, false, '14.0-1' FROM pg_extension LIMIT 1
-        """);
+    database.execute("ALTER DATABASE " + database.name() + " SET citus.recover_2pc_interval = -1");
 
-    assertThat(messages("Citus ")).singleElement().asString().contains("14.0-1", "not supported");
+    assertThat(messages("Citus")).singleElement().asString().contains("prepared transactions");
   }
 
   @ParameterizedTest

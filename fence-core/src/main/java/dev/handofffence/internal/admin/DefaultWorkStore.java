@@ -37,6 +37,7 @@ public final class DefaultWorkStore implements WorkStore {
         .ifPresentOrElse(
             history -> Migration.run(dataSource, history),
             () -> SchemaInspection.of(dataSource).requireUsable());
+    CitusSql.configure(dataSource);
     roles
         .or(() -> RoleGrantsSql.currentRoles(dataSource))
         .ifPresent(names -> RoleGrantsSql.grant(dataSource, names));

@@ -109,13 +109,10 @@ final class Doctor {
             add(
                 "The server is a standby and cannot enqueue jobs.",
                 "Connect to the primary: targetServerType=primary in a URL with several servers.");
-        case "citus" ->
+        case "citus.recover_2pc_interval" ->
             add(
-                "Citus "
-                    + row.get(DoctorSql.SETTING)
-                    + " is installed but not supported: with distributed tables, a crash can lose jobs"
-                    + " or repeat completion callbacks, and a shard move can bypass a handoff's locks.",
-                "Keep the store and the tables that its transactions use in a database without Citus. See docs/scaling.md.");
+                "Citus does not recover prepared transactions: after a crash, their rows stay invisible or locked.",
+                "ALTER SYSTEM RESET citus.recover_2pc_interval; SELECT pg_reload_conf();");
         case "autovacuum" ->
             add(
                 "autovacuum is off: the queue's tables grow and become slow.",

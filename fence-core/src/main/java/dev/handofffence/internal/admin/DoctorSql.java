@@ -129,7 +129,7 @@ final class DoctorSql {
                   DSL.inline(StoreSql.EPOCH_LOCK_KEY))
               .coerce(NUMBER, ROLE, NAME));
 
-  /** Server settings and extensions that risk lost commits or unbounded table growth. */
+  /** Server settings that risk lost commits or unbounded table growth. */
   static final Statement SERVER =
       Statement.ofRows(
           resultQuery(
@@ -140,7 +140,7 @@ final class DoctorSql {
                   union all
                   select 'standby', 'on' where pg_is_in_recovery()
                   union all
-                  select 'citus', e.extversion from pg_catalog.pg_extension e where e.extname = 'citus'
+                  select 'citus.recover_2pc_interval', 'off' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
                   """)
               .coerce(NAME, SETTING));
 

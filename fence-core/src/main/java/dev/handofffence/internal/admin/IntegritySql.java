@@ -22,6 +22,8 @@ import org.jooq.impl.SQLDataType;
 public final class IntegritySql {
   private static final String FIX =
       "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/backups.md describes.";
+  private static final String CITUS_FIX =
+      "Deploy again, or run SELECT durable.configure_citus() as the owner. See docs/citus.md.";
   private static final Param<Boolean> FULL_SCAN = param("full_scan", SQLDataType.BOOLEAN);
   private static final Field<String[]> PROBLEMS =
       Routines.integrityProblems(FULL_SCAN).as("problems");
@@ -41,7 +43,9 @@ public final class IntegritySql {
 
   /** Checks the catalog and all jobs. */
   static List<Finding> findings(Connection connection) throws SQLException {
-    return problems(connection, true).stream().map(problem -> new Finding(problem, FIX)).toList();
+    return problems(connection, true).stream()
+        .map(problem -> new Finding(problem, problem.startsWith("Citus:") ? CITUS_FIX : FIX))
+        .toList();
   }
 
   private static List<String> problems(Connection connection, boolean fullScan)

@@ -32,4 +32,21 @@ final class OwnerConnection {
           }
         });
   }
+
+  /** Like {@link #with}, but reports the error message of a deployment script. */
+  static void runScript(DataSource owner, String operation, SqlFunction<?> script) {
+    with(
+        owner,
+        operation,
+        connection -> {
+          try {
+            return script.apply(connection);
+          } catch (SQLException e) {
+            if (isPermissionDenied(e)) {
+              throw e;
+            }
+            throw SqlFailure.ofScript(operation, e);
+          }
+        });
+  }
 }

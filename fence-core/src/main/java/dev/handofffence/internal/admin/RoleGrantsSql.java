@@ -9,14 +9,12 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
-import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.store.DatabaseRoles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -79,19 +77,8 @@ final class RoleGrantsSql {
             .set(RETENTION, roles.retention().orElse(""))
             .set(VIEWER, roles.viewer().orElse(""));
     Script script = Script.of(SET_ROLE_NAMES, Statement.ofText(readScript()));
-    OwnerConnection.with(
-        owner,
-        OPERATION,
-        connection -> {
-          try {
-            return RoundTrip.execute(connection, script, binds);
-          } catch (SQLException e) {
-            if (OwnerConnection.isPermissionDenied(e)) {
-              throw e;
-            }
-            throw SqlFailure.ofScript(OPERATION, e);
-          }
-        });
+    OwnerConnection.runScript(
+        owner, OPERATION, connection -> RoundTrip.execute(connection, script, binds));
   }
 
   private static String readScript() {

@@ -127,14 +127,14 @@ public final class SqlFailure {
         .orElseGet(() -> ofStatement(operation, failure));
   }
 
-  /** Returns the message if it comes from a RAISE in the script's DO block. */
+  /** Returns the message if it comes from a RAISE in a deployment script. */
   private static Optional<String> scriptMessage(SQLException failure) {
     if (!(failure instanceof PSQLException server)) {
       return Optional.empty();
     }
     return Optional.ofNullable(server.getServerErrorMessage())
         .filter(error -> "exec_stmt_raise".equals(error.getRoutine()))
-        .filter(error -> isAnonymousBlock(error.getWhere()))
+        .filter(error -> isDeploymentScript(error.getWhere()))
         .map(
             error ->
                 error.getHint() == null
@@ -143,8 +143,10 @@ public final class SqlFailure {
   }
 
   /** An application trigger would add a second line to the error context. */
-  private static boolean isAnonymousBlock(@Nullable String where) {
-    return where != null && where.contains("inline_code_block") && !where.contains("\n");
+  private static boolean isDeploymentScript(@Nullable String where) {
+    return where != null
+        && (where.contains("inline_code_block") || where.contains("configure_citus()"))
+        && !where.contains("\n");
   }
 
   /** Translates a failure to obtain a connection. */

@@ -87,7 +87,11 @@ final class RolesSql {
   /** Creates the NOLOGIN owner role and makes the current user a member. */
   void createOwner(String role) {
     if (!exists(role)) {
-      db.execute("create role {0} nologin", name(role));
+      // Citus connects to its data nodes as the owner.
+      boolean hasCitus =
+          db.fetchExists(
+              table("pg_catalog.pg_extension"), field("extname", String.class).eq("citus"));
+      db.execute("create role {0} " + (hasCitus ? "login" : "nologin"), name(role));
     }
     if (!isSuperuser()) {
       db.execute("grant {0} to current_user", name(role));

@@ -1,0 +1,222 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.testing.CitusNode.await;
+import static dev.handofffence.testing.CitusNode.inBackground;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.Schedule;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.CitusNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Crashes a server while a transaction commits on the coordinator and one data node. */
+@Timeout(600)
+class CitusCommitIT {
+
+  private static final Charge CHARGE = new Charge(UUID.randomUUID(), 1, 1999);
+
+  private final CitusShop shop = new CitusShop().deploy();
+
+  @AfterEach
+  void close() {
+    shop.close();
+  }
+
+  @Test
+  void enqueue_isAtomic() {
+    crashCoordinatorDuring(shop::order);
+
+    assertThat(shop.count("orders")).isEqualTo(shop.count("durable.work"));
+  }
+
+  @Test
+  void cancel_isAtomic() {
+    String key = "order-" + shop.order();
+
+    assertAtomic(
+        queue -> queue.cancel(ChargeCard.CONTRACT, key),
+        "durable.work WHERE final_state = 'canceled'");
+  }
+
+  @Test
+  void reschedule_isAtomic() {
+    String key = "order-" + shop.order();
+    Instant later = Instant.now().plus(Duration.ofHours(2));
+
+    assertAtomic(
+        queue -> queue.reschedule(ChargeCard.CONTRACT, key, later),
+        "durable.dispatch WHERE due_at > now()");
+  }
+
+  @Test
+  void webhook_isAtomic() {
+    String key = "order-" + shop.order();
+    shop.runOnce(
+        shop.onAttempt(
+            work ->
+                work.handOff(tx -> true)
+                    .thenSubmit(id -> WorkExit.pending("ch_1", Duration.ofHours(1)))));
+
+    assertAtomic(
+        queue -> queue.complete(ChargeCard.CONTRACT, key, "ch_1", Evidence.applied("ch_1")),
+        "durable.outcome");
+  }
+
+  @Test
+  void scheduleAndUnschedule_areAtomic() {
+    Schedule daily = Schedule.every("daily", Duration.ofDays(1), ChargeCard.CONTRACT, CHARGE);
+
+    assertAtomic(queue -> queue.schedule(daily), "durable.schedule");
+    assertAtomic(
+        queue -> queue.unschedule("daily"),
+        "durable.store WHERE NOT EXISTS (TABLE durable.schedule)");
+  }
+
+  @Test
+  void handoff_isAtomic() {
+    shop.order();
+
+    crashCoordinatorDuring(
+        () -> shop.runOnce(shop.onHandoff(tx -> CitusShop.audit(tx, CHARGE, "handoff"))));
+
+    assertThat(shop.count("audit"))
+        .isEqualTo(shop.count("durable.handoff"))
+        .isEqualTo(shop.charges.size());
+  }
+
+  @Test
+  void completionCallback_commitsOnce() {
+    shop.queue().cancel(ChargeCard.CONTRACT, "order-" + shop.order());
+    var executor = shop.onCompletion((tx, work) -> CitusShop.audit(tx, CHARGE, "completion"));
+
+    crashCoordinatorDuring(() -> shop.runOnce(executor));
+    shop.runOnce(executor);
+
+    assertThat(shop.count("durable.completion_event")).isZero();
+    assertThat(shop.count("audit")).isOne();
+  }
+
+  /** The data node would keep its part of a commit that the coordinator has not flushed. */
+  @Test
+  void asynchronousCommit_isFlushed() {
+    shop.db.transaction(
+        tx -> {
+          tx.dsl().execute("SET LOCAL synchronous_commit = off");
+          shop.queue().in(tx).enqueue(ChargeCard.CONTRACT.request("order", CHARGE));
+
+          assertThat(tx.dsl().fetchValue("SHOW synchronous_commit")).isEqualTo("on");
+        });
+  }
+
+  @Test
+  void jobVisibleBeforeItsOrder_completionCallbackIsRetried() {
+    commitOrderOnlyOnTheCoordinator();
+
+    shop.runOnce(shop.chargeCard);
+    shop.recover();
+    shop.runOnce(shop.chargeCard);
+
+    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+    assertThat(shop.charges.values()).singleElement().matches(calls -> calls.size() == 1);
+  }
+
+  @Test
+  void jobVisibleBeforeItsCustomer_isNotDenied() {
+    shop.admin.execute("DELETE FROM customer WHERE id = 1");
+    commitOrderOnlyOnTheCoordinator("INSERT INTO customer VALUES (1, true)");
+
+    shop.runOnce(shop.chargeCard);
+    assertThat(shop.charges).isEmpty();
+    shop.recover();
+    shop.runOnce(shop.chargeCard);
+
+    assertThat(shop.charges).hasSize(1);
+    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+  }
+
+  @Test
+  void lockOnAnUpdatedParentRow_waitsForTheOrder() {
+    commitOrderOnlyOnTheCoordinator("UPDATE customer SET may_charge = may_charge WHERE id = 1");
+    var executor =
+        shop.onHandoff(
+            tx -> {
+              tx.fetchSingle("SELECT id FROM customer WHERE id = 1 FOR SHARE");
+              return tx.fetch("SELECT id FROM orders WHERE customer_id = 1").isNotEmpty();
+            });
+    DSLContext node = DSL.using(shop.nodeOf(1).superuser(shop.name), SQLDialect.POSTGRES);
+
+    var run = inBackground(() -> shop.runOnce(executor));
+    await(
+        "the handoff to block",
+        () -> run.isDone() || node.fetch("SELECT 1 FROM pg_locks WHERE NOT granted").isNotEmpty());
+    shop.recover();
+    run.join();
+    shop.runOnce(executor);
+
+    assertThat(shop.payments()).containsExactly("SUCCEEDED");
+  }
+
+  /** Runs an operation after an application write: first with a crash, then without. */
+  private void assertAtomic(Consumer<WorkQueue> operation, String effect) {
+    shop.admin.execute("DELETE FROM audit");
+    Runnable transaction =
+        () ->
+            shop.db.transaction(
+                tx -> {
+                  CitusShop.audit(tx.dsl(), CHARGE, "operation");
+                  operation.accept(shop.queue().in(tx));
+                });
+
+    crashCoordinatorDuring(transaction);
+    assertThat(shop.count("audit")).isEqualTo(shop.count(effect)).isZero();
+
+    transaction.run();
+    assertThat(shop.count("audit")).isEqualTo(shop.count(effect)).isOne();
+  }
+
+  /** Crashes the coordinator after the data node has flushed its part. */
+  private void crashCoordinatorDuring(Runnable transaction) {
+    CitusNode node = shop.nodeOf(1);
+    node.holdCommits();
+    var commit = inBackground(transaction);
+    node.awaitHeld("COMMIT|PREPARE");
+    shop.coordinator.crash();
+    node.releaseCommits();
+    shop.recover();
+    await("the transaction to end", commit::isDone);
+  }
+
+  /** Crashes the data node between PREPARE TRANSACTION and COMMIT PREPARED. */
+  private void commitOrderOnlyOnTheCoordinator(String... earlierStatements) {
+    CitusNode node = shop.nodeOf(1);
+    WorkQueue queue = shop.queue();
+    shop.coordinator.set("citus.recover_2pc_interval", "-1");
+    var commit =
+        inBackground(
+            () ->
+                shop.db.transaction(
+                    tx -> {
+                      Stream.of(earlierStatements).forEach(tx.dsl()::execute);
+                      new Orders(tx.dsl(), queue).create(1, 1999);
+                      shop.coordinator.holdCommits();
+                    }));
+    shop.coordinator.awaitHeld("COMMIT");
+    node.crash();
+    shop.coordinator.releaseCommits();
+    commit.join();
+    assertThat(shop.count("durable.work")).isOne();
+    assertThat(shop.count("orders")).isZero();
+  }
+}

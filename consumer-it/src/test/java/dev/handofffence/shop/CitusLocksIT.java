@@ -1,0 +1,215 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.testing.CitusNode.inBackground;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.WorkExit;
+import dev.handofffence.testing.CitusNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jooq.DSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A callback that only locks a distributed row must not commit after it has lost that lock. */
+@Timeout(600)
+class CitusLocksIT {
+
+  private static final String REVOKE = "UPDATE customer SET may_charge = false WHERE id = 1";
+
+  private final CitusShop shop = new CitusShop().deploy();
+  private final AtomicBoolean isRevoked = new AtomicBoolean();
+
+  enum Fault {
+    ONLINE_MOVE,
+    BLOCKING_MOVE,
+    SPLIT,
+    NODE_CRASH
+  }
+
+  @BeforeEach
+  void createOrder() {
+    shop.order();
+  }
+
+  @AfterEach
+  void close() {
+    shop.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void revocationAfterLosingTheLock_preventsTheSend(Fault fault) {
+    Runnable injection = prepare(fault);
+
+    shop.runOnce(shop.onHandoff(tx -> lockThenRevoke(tx, injection)));
+
+    assertNeverCharged();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BLOCKING_MOVE", "NODE_CRASH"})
+  void lockLostAfterTheFenceReturns_failsTheCallersCommit(Fault fault) {
+    Runnable injection = prepare(fault);
+    var committed = new AtomicBoolean();
+
+    shop.runOnce(
+        shop.onAttempt(
+            work -> {
+              shop.db.transaction(
+                  tx -> {
+                    var result =
+                        work.fence()
+                            .execute(
+                                tx, (same, token) -> mayCharge(same.dsl()), work.cancellation());
+                    assertThat(result.orElseThrow().handoffPrepared()).isTrue();
+                    revokeAfter(injection);
+                  });
+              committed.set(true);
+              return WorkExit.retryBeforeEffect("test");
+            }));
+
+    assertThat(isRevoked).isTrue();
+    assertThat(committed).isFalse();
+    assertThat(shop.count("durable.handoff")).isZero();
+  }
+
+  /** The new placement is already visible, but open sessions still route to the old one. */
+  @Test
+  void handoffThatStartsWhileAMoveCommits_doesNotSend() {
+    CitusNode source = shop.nodeOf(1);
+    var committed = new AtomicBoolean();
+
+    shop.runOnce(
+        shop.onAttempt(
+            work -> {
+              shop.db.transaction(
+                  tx -> {
+                    tx.dsl().fetch("SELECT id FROM customer WHERE id = 1"); // caches the route
+                    var move = holdMoveInItsSecondPhase(source);
+                    try {
+                      work.fence()
+                          .execute(tx, (same, token) -> mayCharge(same.dsl()), work.cancellation())
+                          .orElseThrow();
+                    } finally {
+                      source.releaseCommits();
+                      revokeAfter(move::join);
+                    }
+                  });
+              committed.set(true);
+              return WorkExit.retryBeforeEffect("test");
+            }));
+
+    assertThat(isRevoked).isTrue();
+    assertThat(committed).isFalse();
+  }
+
+  @Test
+  void completionCallbackThatLostItsLock_isRetried() {
+    Runnable move = prepare(Fault.BLOCKING_MOVE);
+    var executor =
+        shop.onCompletion(
+            (tx, work) -> CitusShop.audit(tx, work.payload(), "saw " + lockThenRevoke(tx, move)));
+
+    shop.runOnce(executor);
+    shop.runOnce(executor);
+
+    assertThat(shop.admin.fetch("SELECT event FROM audit").getValues(0, String.class))
+        .containsExactly("saw false");
+  }
+
+  @Test
+  void newDistributedTable_doesNotFailAHandoff() {
+    shop.admin.execute("CREATE TABLE invoice (id integer)");
+
+    shop.runOnce(
+        shop.onHandoff(
+            tx -> {
+              shop.admin.execute(
+                  "SELECT create_distributed_table('invoice', 'id', shard_count => 2)");
+              return mayCharge(tx);
+            }));
+
+    assertThat(shop.charges).hasSize(1);
+  }
+
+  private CompletableFuture<Void> holdMoveInItsSecondPhase(CitusNode source) {
+    var move =
+        inBackground(
+            () ->
+                shop.admin.transaction(
+                    tx -> {
+                      shop.move(tx.dsl(), 1, "block_writes");
+                      shop.coordinator.holdCommits();
+                    }));
+    shop.coordinator.awaitHeld("COMMIT");
+    source.holdCommits();
+    shop.coordinator.releaseCommits();
+    source.awaitHeld("COMMIT PREPARED");
+    return move;
+  }
+
+  /** Returns an action that removes the lock on customer 1. */
+  private Runnable prepare(Fault fault) {
+    return switch (fault) {
+      case ONLINE_MOVE -> startOnlineMove();
+      case BLOCKING_MOVE -> () -> shop.move(shop.admin, 1, "block_writes");
+      case SPLIT ->
+          () ->
+              shop.admin.execute(
+                  "SELECT isolate_tenant_to_new_shard('customer', 1, 'CASCADE', 'block_writes')");
+      case NODE_CRASH -> shop.nodeOf(1)::crash;
+    };
+  }
+
+  /** An online move first waits for open transactions, so it must start before the handoff. */
+  private Runnable startOnlineMove() {
+    var copied = new CompletableFuture<Boolean>();
+    var mayCommit = new CompletableFuture<Boolean>().orTimeout(5, TimeUnit.MINUTES);
+    var move =
+        inBackground(
+            () ->
+                shop.admin.transaction(
+                    tx -> {
+                      shop.move(tx.dsl(), 1, "force_logical");
+                      copied.complete(true);
+                      mayCommit.join();
+                    }));
+    CompletableFuture.anyOf(copied, move).join();
+    return () -> {
+      mayCommit.complete(true);
+      move.join();
+    };
+  }
+
+  private boolean lockThenRevoke(DSLContext tx, Runnable fault) {
+    boolean mayCharge = mayCharge(tx);
+    if (mayCharge) {
+      revokeAfter(fault);
+    }
+    return mayCharge;
+  }
+
+  private void revokeAfter(Runnable fault) {
+    fault.run();
+    shop.db.execute(REVOKE);
+    isRevoked.set(true);
+  }
+
+  private static boolean mayCharge(DSLContext tx) {
+    return tx.fetchSingle("SELECT may_charge FROM customer WHERE id = 1 FOR SHARE")
+        .get(0, boolean.class);
+  }
+
+  private void assertNeverCharged() {
+    assertThat(isRevoked).isTrue();
+    shop.runOnce(shop.chargeCard);
+    assertThat(shop.charges).isEmpty();
+    assertThat(shop.payments()).containsExactly("FAILED");
+  }
+}

@@ -1,0 +1,250 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.testing.CitusNode.await;
+
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.store.DatabaseRoles;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.CitusCluster;
+import dev.handofffence.testing.CitusNode;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** The shop on Citus, distributed by customer and running with restricted roles. */
+final class CitusShop implements AutoCloseable {
+
+  static final int CUSTOMERS = 20;
+  private static final List<String> ROLES =
+      List.of("owner", "runtime", "dispatcher", "operator", "retention");
+
+  final CitusCluster cluster = CitusCluster.shared();
+  final CitusNode coordinator = cluster.coordinator();
+  final String name = cluster.createDatabase();
+  final DSLContext admin = DSL.using(coordinator.superuser(name), SQLDialect.POSTGRES);
+  final DSLContext db = DSL.using(login("runtime"), SQLDialect.POSTGRES);
+  final WorkStore store =
+      WorkStore.of(login("owner"))
+          .roles(
+              DatabaseRoles.of(role("runtime"), role("dispatcher"), role("operator"))
+                  .retention(role("retention")));
+
+  /** The provider's ledger: the key of every call, by order. */
+  final Map<UUID, Queue<UUID>> charges = new ConcurrentHashMap<>();
+
+  final ChargeCard chargeCard =
+      new ChargeCard(
+          (key, charge) -> {
+            charges
+                .computeIfAbsent(charge.orderId(), order -> new ConcurrentLinkedQueue<>())
+                .add(key);
+            return "ch_" + key;
+          });
+
+  /** Creates the roles and an empty database without the extension. */
+  CitusShop() {
+    ROLES.forEach(service -> cluster.executeOnEachNode("CREATE ROLE " + role(service) + " LOGIN"));
+  }
+
+  /** Deploys the store and the shop on two data nodes. */
+  CitusShop deploy() {
+    installCitus(2);
+    store.deploy();
+    createTables();
+    return this;
+  }
+
+  void installCitus(int dataNodes) {
+    cluster.createExtension(name);
+    admin.execute("SELECT citus_set_coordinator_host(" + coordinator.address() + ")");
+    cluster.dataNodes().subList(0, dataNodes).forEach(this::addNode);
+    grantCreate();
+  }
+
+  void addNode(CitusNode node) {
+    admin.execute("SELECT citus_add_node(" + node.address() + ")");
+  }
+
+  void grantCreate() {
+    admin.execute("GRANT CREATE ON DATABASE " + name + " TO " + role("owner"));
+  }
+
+  void createTables() {
+    Flyway.configure()
+        .dataSource(coordinator.superuser(name))
+        .baselineOnMigrate(true)
+        .baselineVersion("0")
+        .target("1")
+        .load()
+        .migrate();
+    admin.execute(
+        "CREATE TABLE audit (customer_id integer, id bigserial, order_id uuid, event text, PRIMARY KEY (customer_id, id))");
+    admin.execute("SELECT create_distributed_table('customer', 'id', shard_count => 4)");
+    admin.execute(
+        "SELECT create_distributed_table('orders', 'customer_id', colocate_with => 'customer')");
+    admin.execute(
+        "SELECT create_distributed_table('audit', 'customer_id', colocate_with => 'customer')");
+    admin.execute("GRANT ALL ON customer, orders, audit TO " + role("runtime"));
+    admin.execute("GRANT ALL ON SEQUENCE audit_id_seq TO " + role("runtime"));
+    admin.execute("INSERT INTO customer SELECT generate_series(1, ?), true", CUSTOMERS);
+  }
+
+  String role(String service) {
+    return name + '_' + service;
+  }
+
+  DataSource login(String service) {
+    return coordinator.login(name, role(service));
+  }
+
+  WorkQueue queue() {
+    return WorkQueue.of(login("runtime"));
+  }
+
+  /** Creates an order of customer 1. */
+  UUID order() {
+    return new Orders(db, queue()).create(1, 1999);
+  }
+
+  /** Skips the retry delays and runs the due jobs and completion callbacks. */
+  void runOnce(WorkExecutor<?, ?> executor) {
+    skipBackoff();
+    Worker.builder(queue())
+        .dispatcher(login("dispatcher"))
+        .register(executor)
+        .runOnce(100, Duration.ofMinutes(5));
+  }
+
+  private void skipBackoff() {
+    admin.execute("UPDATE durable.dispatch SET due_at = now() WHERE state = 'ready'");
+    admin.execute("UPDATE durable.completion_event SET due_at = now()");
+  }
+
+  /** Returns an executor that runs a hook in each completion callback, before the shop's update. */
+  WorkExecutor<Charge, String> onCompletion(WorkCompletionHandler<Charge, String> hook) {
+    return new Executor(
+        chargeCard::execute,
+        (tx, work) -> {
+          hook.onCompletion(tx, work);
+          chargeCard.onCompletion(tx, work);
+        });
+  }
+
+  /** Returns an executor that replaces the shop's attempt. */
+  WorkExecutor<Charge, String> onAttempt(
+      Function<WorkContext<Charge, String>, WorkExit<String>> attempt) {
+    return new Executor(attempt, chargeCard);
+  }
+
+  /** Returns an executor that replaces the shop's handoff callback. */
+  WorkExecutor<Charge, String> onHandoff(WorkContext.Callback callback) {
+    return onAttempt(
+        work ->
+            work.handOff(callback)
+                .thenSend(key -> chargeCard.provider().charge(key, work.payload())));
+  }
+
+  private record Executor(
+      Function<WorkContext<Charge, String>, WorkExit<String>> attempt,
+      WorkCompletionHandler<Charge, String> handler)
+      implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
+
+    @Override
+    public WorkContract<Charge, String> contract() {
+      return ChargeCard.CONTRACT;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<Charge, String> work) {
+      return attempt.apply(work);
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<Charge, String> work) throws Exception {
+      handler.onCompletion(tx, work);
+    }
+  }
+
+  /** Appends a row on the customer's data node, so that a repeated transaction is visible. */
+  static boolean audit(DSLContext tx, Charge charge, String event) {
+    return tx.execute(
+            "INSERT INTO audit (customer_id, order_id, event) VALUES (?, ?, ?)",
+            charge.customerId(),
+            charge.orderId(),
+            event)
+        == 1;
+  }
+
+  int count(String from) {
+    return admin.fetchSingle("SELECT count(*) FROM " + from).get(0, int.class);
+  }
+
+  List<String> payments() {
+    return admin.fetch("SELECT payment FROM orders").getValues(0, String.class);
+  }
+
+  CitusNode nodeOf(int customer) {
+    String address =
+        admin
+            .fetchSingle(
+                """
+                SELECT format('%L, %s', nodename, nodeport) FROM pg_dist_placement JOIN pg_dist_node USING (groupid)
+                WHERE shardid = get_shard_id_for_distribution_column('customer', ?)
+                """,
+                customer)
+            .get(0, String.class);
+    return cluster.dataNodes().stream()
+        .filter(node -> node.address().equals(address))
+        .findAny()
+        .orElseThrow();
+  }
+
+  /** Moves a customer's shards to the other data node. */
+  void move(DSLContext session, int customer, String mode) {
+    CitusNode source = nodeOf(customer);
+    CitusNode target = cluster.dataNodes().get(1 - cluster.dataNodes().indexOf(source));
+    session.execute(
+        "SELECT citus_move_shard_placement(get_shard_id_for_distribution_column('customer', %d), %s, %s, '%s')"
+            .formatted(customer, source.address(), target.address(), mode));
+  }
+
+  /** Finishes interrupted two-phase commits, which Citus otherwise does once a minute. */
+  void recover() {
+    await(
+        "the recovery of prepared transactions",
+        () -> {
+          admin.execute("SELECT recover_prepared_transactions()");
+          return cluster.nodes().stream().noneMatch(node -> node.hasPreparedTransactions(name));
+        });
+  }
+
+  @Override
+  public void close() {
+    cluster.nodes().forEach(CitusNode::releaseCommits);
+    cluster.nodes().forEach(node -> node.allowConnections(name, true));
+    coordinator.set("citus.recover_2pc_interval", "DEFAULT");
+    if (count("pg_extension WHERE extname = 'citus'") > 0) {
+      recover();
+    }
+    cluster.executeOnEachNode("DROP DATABASE " + name + " WITH (FORCE)");
+    cluster.executeOnEachNode(
+        "DROP ROLE IF EXISTS " + String.join(", ", ROLES.stream().map(this::role).toList()));
+  }
+}

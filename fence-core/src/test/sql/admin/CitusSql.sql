@@ -1,0 +1,2 @@
+-- CitusSql.CONFIGURE
+select durable.configure_citus()::text;

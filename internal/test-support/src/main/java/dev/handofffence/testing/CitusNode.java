@@ -1,0 +1,184 @@
+package dev.handofffence.testing;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** A server of a {@link CitusCluster}. Faults are injected through SQL, so it can run anywhere. */
+public final class CitusNode {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private final String url;
+  private final String host;
+  private final int port;
+
+  CitusNode(String url, String host, int port) {
+    this.url = url;
+    this.host = host;
+    this.port = port;
+  }
+
+  /** Returns the host and port that other nodes connect to, as SQL arguments. */
+  public String address() {
+    return "'" + host + "', " + port;
+  }
+
+  /** Returns a new, unpooled data source. */
+  public DataSource superuser(String database) {
+    return login(database, Objects.requireNonNullElse(superuser().getUser(), "postgres"));
+  }
+
+  public DataSource login(String database, String role) {
+    PGSimpleDataSource source = superuser();
+    source.setDatabaseName(database);
+    source.setUser(role);
+    return source;
+  }
+
+  PGSimpleDataSource superuser() {
+    var source = new PGSimpleDataSource();
+    source.setUrl(url);
+    return source;
+  }
+
+  /** Changes a server setting. Sessions apply it asynchronously. */
+  public void set(String setting, String sqlValue) {
+    execute(superuser(), "ALTER SYSTEM SET " + setting + " = " + sqlValue);
+    execute(superuser(), "SELECT pg_reload_conf()");
+  }
+
+  /**
+   * Blocks each COMMIT and PREPARE after its WAL flush, by requiring a standby that does not exist.
+   */
+  public void holdCommits() {
+    set("synchronous_standby_names", "absent");
+    var isHeld = new AtomicBoolean();
+    var unused =
+        inBackground(
+            () -> {
+              while (!isHeld.get()) {
+                execute(superuser(), "SELECT pg_logical_emit_message(true, 'probe', '')");
+              }
+            });
+    try {
+      awaitHeld("SELECT pg_logical_emit_message");
+    } finally {
+      isHeld.set(true);
+    }
+  }
+
+  /** Waits until {@link #holdCommits} blocks a statement that matches a regular expression. */
+  public void awaitHeld(String statement) {
+    await(
+        "a blocked " + statement,
+        () ->
+            hasRow(
+                "SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query ~ '"
+                    + statement
+                    + "'"));
+  }
+
+  public void releaseCommits() {
+    set("synchronous_standby_names", "DEFAULT");
+    await(
+        "commits to resume",
+        () -> !hasRow("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'"));
+  }
+
+  public boolean hasPreparedTransactions(String database) {
+    return hasRow("SELECT FROM pg_prepared_xacts WHERE database = '" + database + "'");
+  }
+
+  /** Extends the outage of a {@link #crash} by refusing new connections. */
+  public void allowConnections(String database, boolean allowed) {
+    execute(superuser(), "ALTER DATABASE " + database + " ALLOW_CONNECTIONS " + allowed);
+  }
+
+  /**
+   * Sends SIGKILL to a backend, so that PostgreSQL kills all others, discards its shared memory and
+   * replays the WAL. Returns after the recovery.
+   */
+  public void crash() {
+    try (Connection witness = superuser().getConnection();
+        Connection victim = superuser().getConnection()) {
+      kill(victim);
+      await("the crash of " + address(), () -> !isAlive(witness));
+    } catch (SQLException e) {
+      throw new IllegalStateException("Cannot crash " + address(), e);
+    }
+    await("the recovery of " + address(), this::acceptsConnections);
+  }
+
+  private static void kill(Connection victim) throws SQLException {
+    try (Statement statement = victim.createStatement()) {
+      statement.execute(
+          "DO $$ BEGIN EXECUTE format('COPY (SELECT) TO PROGRAM ''kill -9 %s''', pg_backend_pid()); END $$");
+    } catch (SQLException e) {
+      if (!victim.isClosed()) {
+        throw e;
+      }
+    }
+  }
+
+  private static boolean isAlive(Connection connection) {
+    try {
+      return connection.isValid(0);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  private boolean acceptsConnections() {
+    try (Connection connection = superuser().getConnection()) {
+      return isAlive(connection);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  private boolean hasRow(String query) {
+    try (Connection connection = superuser().getConnection();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(query)) {
+      return rows.next();
+    } catch (SQLException e) {
+      throw new IllegalStateException(query, e);
+    }
+  }
+
+  static void execute(DataSource source, String sql) {
+    try (Connection connection = source.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(sql, e);
+    }
+  }
+
+  /** Runs a task that may block on its own thread. */
+  public static CompletableFuture<Void> inBackground(Runnable task) {
+    return CompletableFuture.runAsync(task, command -> new Thread(command).start());
+  }
+
+  /** Polls a condition for up to five minutes. */
+  public static void await(String description, BooleanSupplier condition) {
+    long start = System.nanoTime();
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - start > TIMEOUT.toNanos() || Thread.currentThread().isInterrupted()) {
+        throw new AssertionError("Timed out waiting for " + description);
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+    }
+  }
+}
