@@ -1,15 +1,21 @@
 package dev.handofffence.rails;
 
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.maven.shared.invoker.DefaultInvocationRequest;
+import org.apache.maven.shared.invoker.DefaultInvoker;
+import org.apache.maven.shared.invoker.InvocationRequest;
+import org.apache.maven.shared.invoker.InvocationResult;
+import org.apache.maven.shared.invoker.MavenInvocationException;
 
 /** Launches child builds with the current Maven installation and JDK. */
 final class MavenLauncher {
-
-  private static final boolean WINDOWS = System.getProperty("os.name").startsWith("Windows");
 
   private final Path home;
   private final List<String> commonArguments;
@@ -20,31 +26,36 @@ final class MavenLauncher {
     this.commonArguments = List.copyOf(commonArguments);
   }
 
-  /** Sets an environment variable for later builds. An empty value unsets it. */
+  /** Sets an environment variable for later builds. */
   void setVariable(String name, String value) {
     environment.put(name, value);
   }
 
+  /** Runs a build, writes its output to a log and returns its exit code. */
   int run(Path directory, List<String> arguments, Path log) {
-    List<String> command = new ArrayList<>();
-    command.add(home.resolve("bin").resolve(WINDOWS ? "mvn.cmd" : "mvn").toString());
-    command.addAll(List.of("-B", "-ntp", "-Dstyle.color=never"));
-    command.addAll(commonArguments);
-    command.addAll(arguments);
-    ProcessBuilder process = new ProcessBuilder(command).directory(directory.toFile());
-    Map<String, String> variables = process.environment();
-    variables.put("JAVA_HOME", System.getProperty("java.home"));
-    // The encapsulation check matches English compiler messages.
-    variables.merge("MAVEN_OPTS", "-Duser.language=en", (given, english) -> given + ' ' + english);
-    environment.forEach(
-        (name, value) -> {
-          if (value.isEmpty()) {
-            variables.remove(name);
-          } else {
-            variables.put(name, value);
-          }
-        });
-    return Processes.run(process, log);
+    InvocationRequest request =
+        new DefaultInvocationRequest()
+            .setMavenHome(home.toFile())
+            .setJavaHome(new File(System.getProperty("java.home")))
+            .setBaseDirectory(directory.toFile())
+            .setBatchMode(true)
+            .setNoTransferProgress(true)
+            // The encapsulation check matches English compiler messages.
+            .setMavenOpts(System.getenv().getOrDefault("MAVEN_OPTS", "") + " -Duser.language=en")
+            .addArg("-Dstyle.color=never")
+            .addArgs(commonArguments)
+            .addArgs(arguments);
+    environment.forEach(request::addShellEnvironment);
+    try (PrintStream output = new PrintStream(log.toFile(), StandardCharsets.UTF_8)) {
+      request.setOutputHandler(output::println).setErrorHandler(output::println);
+      InvocationResult result = new DefaultInvoker().execute(request);
+      if (result.getExecutionException() != null) {
+        throw new IllegalStateException("Maven did not finish", result.getExecutionException());
+      }
+      return result.getExitCode();
+    } catch (IOException | MavenInvocationException e) {
+      throw new IllegalStateException("Cannot run Maven in " + directory, e);
+    }
   }
 
   /** Describes the machine and tools for the evidence file. */

@@ -56,7 +56,7 @@ final class RailRun {
     return copy;
   }
 
-  /** Sets an environment variable for later builds. An empty value unsets it. */
+  /** Sets an environment variable for later builds. */
   void setVariable(String name, String value) {
     maven.setVariable(name, value);
   }
