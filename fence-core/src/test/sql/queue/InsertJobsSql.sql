@@ -229,15 +229,13 @@ with
       cast(:single_headers as text[])
     from durable.store
     where (
-      exists (
-        select 1 as one
-        from durable.scope
-        where (
-          durable.scope.scope_key = :single_scope_key
-          and durable.scope.scope_id = :single_scope_id
-          and durable.scope.disabled_at is null
-        )
-      )
+      (exists (select 1 as one
+      from durable.scope
+      where (
+        durable.scope.scope_key = :single_scope_key
+        and durable.scope.scope_id = :single_scope_id
+        and durable.scope.disabled_at is null
+      )))
       and exists (
         select 1 as one
         from durable.contract

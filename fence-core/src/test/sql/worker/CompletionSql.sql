@@ -224,19 +224,17 @@ where (
   durable.completion_event.scope_key = :scope_key
   and durable.completion_event.work_id = cast(:work_id as uuid)
   and durable.completion_event.revision <= :revision
-  and exists (
-    select 1 as one
-    from durable.store
-    where (
-      durable.store.singleton
-      and durable.store.store_id = cast(:store_id as uuid)
-      and durable.store.active_epoch = cast(:epoch as uuid)
-      and durable.store.schema_version >= 1
-      and durable.store.min_writer_version <= 1
-      and durable.store.min_reader_version <= durable.store.min_writer_version
-      and durable.store.min_writer_version <= durable.store.schema_version
-    )
-  )
+  and (exists (select 1 as one
+  from durable.store
+  where (
+    durable.store.singleton
+    and durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  )))
   and exists (
     select 1 as one
     from durable.work

@@ -5,7 +5,7 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
-import org.jooq.impl.DSL;
+import org.jooq.impl.DefaultConfiguration;
 
 /** The default transaction runner. It has no commit listeners, so the fence can send the commit. */
 public final class OwnTransactions implements TransactionRunner {
@@ -13,7 +13,7 @@ public final class OwnTransactions implements TransactionRunner {
   private final DSLContext database;
 
   public OwnTransactions(DataSource database) {
-    this.database = DSL.using(database, SQLDialect.POSTGRES);
+    this.database = new DefaultConfiguration().set(database).set(SQLDialect.POSTGRES).dsl();
   }
 
   @Override

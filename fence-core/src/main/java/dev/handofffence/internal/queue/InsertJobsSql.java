@@ -25,6 +25,7 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
@@ -36,7 +37,6 @@ import org.jooq.InsertSetStep;
 import org.jooq.Param;
 import org.jooq.ResultQuery;
 import org.jooq.Table;
-import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Inserts a {@code work} row and a {@code dispatch} row for each new, eligible job. */
@@ -69,7 +69,7 @@ final class InsertJobsSql {
   private static Statement single() {
     Request request = ArrayColumn::scalar;
     Condition isEligible =
-        DSL.exists(
+        JooqCompat.exists(
                 selectOne()
                     .from(SCOPE)
                     .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.scalar()))

@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -68,7 +69,7 @@ public final class StoreSql {
 
   /** {@link #IS_USABLE} as a subquery that can use the primary key. */
   public static final Condition IS_USABLE_BY_KEY =
-      DSL.exists(DSL.selectOne().from(STORE).where(STORE.SINGLETON).and(IS_USABLE));
+      JooqCompat.exists(DSL.selectOne().from(STORE).where(STORE.SINGLETON).and(IS_USABLE));
 
   /** The columns that every schema version has, so that a version mismatch can be reported. */
   private static final List<Field<?>> COLUMNS =
