@@ -52,7 +52,7 @@ final class GettingStartedPage {
   }
 
   /** Executes the tutorial's steps in order and returns the created files. */
-  List<Path> follow(Shell shell) throws Exception {
+  List<Path> runSteps(Shell shell) throws Exception {
     List<Path> files = new ArrayList<>();
     String output = "";
     for (Block block : blocks) {

@@ -44,7 +44,7 @@ class GettingStartedRail {
       Map<String, String> environment =
           Map.of("PGHOST", "localhost", "PGPORT", port, "PGUSER", "postgres");
 
-      assertThat(page.follow(command -> run(command, environment))).hasSizeLessThanOrEqualTo(5);
+      assertThat(page.runSteps(command -> run(command, environment))).hasSizeLessThanOrEqualTo(5);
     }
   }
 

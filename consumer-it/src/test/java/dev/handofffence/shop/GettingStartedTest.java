@@ -48,12 +48,13 @@ class GettingStartedTest {
 
   @Test
   void tutorial_chargesACard() throws Exception {
-    GettingStartedPage page = new GettingStartedPage("getting-started.md", folder, this::change);
+    GettingStartedPage page =
+        new GettingStartedPage("getting-started.md", folder, this::useTestDatabase);
 
-    assertThat(page.follow(this::run)).hasSizeLessThanOrEqualTo(5);
+    assertThat(page.runSteps(this::run)).hasSizeLessThanOrEqualTo(5);
   }
 
-  private String change(String page) {
+  private String useTestDatabase(String page) {
     return page.replaceAll("(ROLE|DATABASE|OWNER) shop", "$1 " + name)
         .replace("jdbc:postgresql://localhost:5432/shop?user=shop", url());
   }

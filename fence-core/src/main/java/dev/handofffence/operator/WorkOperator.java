@@ -235,10 +235,10 @@ public interface WorkOperator {
   CommandResult releaseAfterRotation(WorkFilter filter, AuditInfo audit);
 
   /**
-   * Creates an operator that evaluates commands without changing anything. Each command returns
-   * what it would return, and {@link #prepareSwitchover} does not wait. Flow control and schedule
-   * commands are executed and rolled back, so they briefly hold their locks. To apply a command to
-   * exactly the jobs that were previewed:
+   * Creates an operator that evaluates commands without changing anything. Each command returns the
+   * result that a real run would have, and {@link #prepareSwitchover} does not wait. Flow control
+   * and schedule commands are executed and rolled back, so they briefly hold their locks. To apply
+   * a command to exactly the jobs that were previewed:
    *
    * <pre>{@code
    * Preview preview = operator.dryRun().retry(filter, audit).preview();
@@ -356,8 +356,8 @@ public interface WorkOperator {
    * Declares that a failover lost no commits, and acknowledges it. Jobs that are ambiguous only
    * because of this failover continue. <b>If commits were lost, they can repeat their effects.</b>
    *
-   * <p>The command is idempotent. It starts with one transaction that blocks enqueues and claims,
-   * and then resolves the jobs that an attempt or a cancellation has suspended as not applied.
+   * <p>The command is idempotent. It starts with one transaction that blocks enqueues and claims.
+   * Jobs that were suspended by an attempt or a cancellation are then resolved as not applied.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason

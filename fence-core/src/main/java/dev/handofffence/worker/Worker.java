@@ -132,7 +132,7 @@ public interface Worker extends AutoCloseable {
 
     /**
      * Sets the poll interval, which doubles after each empty poll. Default: 20 ms to 2 seconds. It
-     * returns to the minimum when the worker finds a job that no notification announced.
+     * returns to the minimum when the worker finds a job without being notified.
      *
      * @param min the initial interval: 1 ms to 1 hour
      * @param max the maximum interval: {@code min} to 1 hour

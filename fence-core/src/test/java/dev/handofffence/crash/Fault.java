@@ -102,7 +102,7 @@ enum Fault {
       fixture.hold(Breakpoint.STARTED);
       fixture.expireLeases();
       fixture.recover();
-      fixture.observations.atRest();
+      fixture.observations.markQuiescent();
     }
 
     @Override

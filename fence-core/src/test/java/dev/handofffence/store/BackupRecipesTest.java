@@ -85,8 +85,8 @@ class BackupRecipesTest {
 
   @Test
   void restoreUnderAnotherOwner_runsEveryJobOnce() throws IOException {
-    follow("Back up");
-    follow("Restore");
+    runSteps("Back up");
+    runSteps("Restore");
 
     startOnTheCopy();
 
@@ -95,12 +95,12 @@ class BackupRecipesTest {
 
   @Test
   void logicalUpgrade_runsEveryJobOnce() throws IOException {
-    follow("Upgrade by logical replication");
+    runSteps("Upgrade by logical replication");
     awaitTarget();
     runJobs(OLD);
     enqueue(OLD, "streamed");
     awaitTarget();
-    follow("Switch over");
+    runSteps("Switch over");
 
     startOnTheCopy();
 
@@ -108,7 +108,7 @@ class BackupRecipesTest {
   }
 
   private void awaitTarget() {
-    await().atMost(TIMEOUT).until(() -> follow("Wait for the target").equals(List.of("t", "t")));
+    await().atMost(TIMEOUT).until(() -> runSteps("Wait for the target").equals(List.of("t", "t")));
   }
 
   private void startOnTheCopy() {
@@ -125,7 +125,7 @@ class BackupRecipesTest {
   }
 
   /** Runs the commands under a heading and returns their output. */
-  private List<String> follow(String heading) throws IOException {
+  private List<String> runSteps(String heading) throws IOException {
     String section =
         Files.readString(Path.of("../docs/backups.md"))
             .split("# " + heading + "\n", 2)[1]

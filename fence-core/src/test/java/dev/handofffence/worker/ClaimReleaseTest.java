@@ -28,7 +28,7 @@ class ClaimReleaseTest {
   private final WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
 
   private final CountDownLatch mayFinish = new CountDownLatch(1);
-  private final AtomicInteger begun = new AtomicInteger();
+  private final AtomicInteger started = new AtomicInteger();
   private Worker.Builder builder;
 
   @BeforeEach
@@ -69,7 +69,7 @@ class ClaimReleaseTest {
   void workerThatStops_leavesNothingClaimed() {
     enqueue(3 * FAST);
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(() -> begun.get() == FAST + SLOTS);
+      WorkerFixture.until(() -> started.get() == FAST + SLOTS);
       mayFinish.countDown();
       assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
     }
@@ -78,7 +78,7 @@ class ClaimReleaseTest {
   }
 
   private WorkExit<String> run() throws InterruptedException {
-    if (begun.incrementAndGet() > FAST) {
+    if (started.incrementAndGet() > FAST) {
       mayFinish.await();
     }
     return WorkExit.succeeded("sent");
@@ -89,7 +89,7 @@ class ClaimReleaseTest {
   }
 
   private void awaitPrefetchedClaimsReleased() {
-    WorkerFixture.until(() -> begun.get() == FAST + SLOTS);
+    WorkerFixture.until(() -> started.get() == FAST + SLOTS);
     WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
   }
 

@@ -20,7 +20,8 @@ final class FaultInjector {
   }
 
   /**
-   * Blocks the first attempt that reaches the scenario's point, if its process is to be stopped.
+   * Injects the fault into the first attempt that reaches the fault point. If the fault kills or
+   * freezes the process, this method blocks until {@link #release}.
    *
    * @return false if the request must fail
    */

@@ -14,8 +14,8 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 
 /**
- * Runs payments under faults. Each attempt waits at its fault point until all attempts have reached
- * theirs, so one signal interrupts every payment at the point that its scenario specifies.
+ * Runs payments under faults. Each attempt blocks at its scenario's fault point. Once all are
+ * blocked, one signal interrupts them together.
  */
 final class Harness implements AutoCloseable {
 
@@ -65,7 +65,7 @@ final class Harness implements AutoCloseable {
       List<Account> others = all.stream().filter(a -> !held.contains(a)).toList();
       others.forEach(a -> database.enqueue(a.payment));
       awaitEach(others, "first attempt", a -> a.injector.isResumedAttemptFinished());
-      awaitEach(others, "final status", this::isSettled);
+      awaitEach(others, "final status", this::hasFinalStatus);
       if (!failsOver) {
         held.forEach(a -> database.enqueue(a.payment));
       }
@@ -108,7 +108,7 @@ final class Harness implements AutoCloseable {
     progress.accept(
         "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
     replacement.start(1);
-    awaitEach(held, "takeover", this::isSettled);
+    awaitEach(held, "takeover", this::hasFinalStatus);
     held.forEach(a -> a.injector.release());
     if (fault == Fault.FREEZE) {
       progress.accept("SIGCONT");
@@ -116,7 +116,7 @@ final class Harness implements AutoCloseable {
       // Shutting down earlier would cancel the attempts and hide late sends.
       awaitEach(held, "resumed attempt", a -> a.injector.isResumedAttemptFinished());
       workers.shutDown();
-      awaitEach(held, "final status", this::isSettled);
+      awaitEach(held, "final status", this::hasFinalStatus);
     }
     replacement.shutDown();
   }
@@ -126,7 +126,7 @@ final class Harness implements AutoCloseable {
     return provider.open(payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
   }
 
-  private boolean isSettled(Account account) {
+  private boolean hasFinalStatus(Account account) {
     return database.finalStatus(account.payment).isPresent();
   }
 

@@ -76,12 +76,12 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public boolean eraseWork(String scope, String contract, String key, String actor, String reason) {
-    return new Erasure(dataSource, scope, actor, reason).ofWork(contract, key);
+    return new Erasure(dataSource, scope, actor, reason).eraseWork(contract, key);
   }
 
   @Override
   public long eraseScope(String scope, String actor, String reason) {
-    return new Erasure(dataSource, scope, actor, reason).ofScope();
+    return new Erasure(dataSource, scope, actor, reason).eraseScope();
   }
 
   @Override

@@ -33,14 +33,14 @@ final class Erasure {
             .set(RetentionSql.REASON, reason);
   }
 
-  boolean ofWork(String contract, String key) {
+  boolean eraseWork(String contract, String key) {
     binds
         .set(RetentionSql.CONTRACT, Identifiers.check("contract", contract))
         .set(RetentionSql.KEY, Identifiers.key(key));
     return call(RetentionSql.ERASE_WORK, ERASED_WORK.REFUSAL).isPresent();
   }
 
-  long ofScope() {
+  long eraseScope() {
     long erased = 0;
     UUID after = new UUID(0, 0);
     while (after != null) {

@@ -253,7 +253,8 @@ public final class Leases {
    *
    * @param lockTimeout the maximum wait for each lock, after which SQLSTATE 55P03 is thrown
    * @throws dev.handofffence.internal.jdbc.UnusableStoreException if the store or epoch does not
-   *     match. An accepted request of an older epoch is late instead
+   *     match. After an epoch rotation, a success or pending outcome is recorded as a late outcome
+   *     instead
    */
   public NextState finishOne(Connection runtime, AttemptOutcome outcome, Duration lockTimeout)
       throws SQLException {

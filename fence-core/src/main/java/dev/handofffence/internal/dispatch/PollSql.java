@@ -77,7 +77,8 @@ final class PollSql {
   static final Statement OVERDUE = overdue();
 
   /**
-   * Returns a row if a schedule exists. Scans backward, because those of disabled scopes stay due.
+   * Returns a row if a schedule exists. Scans backward, because the schedules of disabled scopes
+   * stay due and accumulate at the start of the index.
    */
   static final Statement ANY_SCHEDULE =
       Statement.ofRows(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Cleanup {
 
-  private static final long BUDGET_NANOS = SECONDS.toNanos(5);
+  private static final long TIMEOUT_NANOS = SECONDS.toNanos(5);
 
   private final SqlSession session;
   private final TransactionOwner owner;
@@ -44,7 +44,7 @@ final class Cleanup {
   <T> T send(Query<T> statements) throws SQLException {
     Connection connection = session.connection();
     int originalTimeout = connection.getNetworkTimeout();
-    connection.setNetworkTimeout(Runnable::run, millisLeft());
+    connection.setNetworkTimeout(Runnable::run, remainingMillis());
     try {
       return Uninterrupted.send(() -> statements.send(session));
     } finally {
@@ -54,13 +54,13 @@ final class Cleanup {
     }
   }
 
-  private int millisLeft() {
+  private int remainingMillis() {
     long now = System.nanoTime();
     if (!started) {
       started = true;
       startedAt = now;
     }
-    long left = BUDGET_NANOS - (now - startedAt);
+    long left = TIMEOUT_NANOS - (now - startedAt);
     return Math.max(1, Math.toIntExact(NANOSECONDS.toMillis(left))); // 0 disables the timeout
   }
 
@@ -87,7 +87,7 @@ final class Cleanup {
   }
 
   /** Cleans up and returns the failure. A cleanup error is added to it as suppressed. */
-  <E extends Throwable> E after(E failure, Step statements) {
+  <E extends Throwable> E afterFailure(E failure, Step statements) {
     try {
       run(statements);
     } catch (HandoffCleanupException e) {
@@ -97,7 +97,7 @@ final class Cleanup {
   }
 
   /** Cleans up and returns the reason. A cleanup error is thrown with the reason suppressed. */
-  <E extends RuntimeException> E first(E reason, Step statements) {
+  <E extends RuntimeException> E beforeThrowing(E reason, Step statements) {
     try {
       run(statements);
       return reason;
@@ -108,7 +108,7 @@ final class Cleanup {
   }
 
   /** Rolls back a canceled call and returns the exception to throw. */
-  CancellationException canceled(@Nullable Throwable seen, Step rollback) {
-    return first(FenceErrors.canceled(seen), rollback);
+  CancellationException canceled(@Nullable Throwable suppressed, Step rollback) {
+    return beforeThrowing(FenceErrors.canceled(suppressed), rollback);
   }
 }

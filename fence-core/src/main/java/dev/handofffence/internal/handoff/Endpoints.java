@@ -32,7 +32,8 @@ final class Endpoints {
 
   /**
    * Opens a connection to discover the data source's endpoints, on first use and after a mismatch.
-   * This runs before the executor, which could exhaust the pool by requesting a second connection.
+   * This runs before the executor starts, because requesting a second connection during a handoff
+   * could exhaust the pool.
    *
    * @throws FenceException DUR103 if no connection is available
    */

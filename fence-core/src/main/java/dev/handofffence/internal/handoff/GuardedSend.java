@@ -84,7 +84,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   /** Creates a handoff whose callback passes a value to the send. */
   public static <T, R> GuardedSend<T, R> with(
       Attempt attempt, Function<DSLContext, Optional<T>> action) {
-    Objects.requireNonNull(action, "step");
+    Objects.requireNonNull(action, "action");
     return new GuardedSend<>(
         attempt,
         tx ->
@@ -129,7 +129,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   @Override
   public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
     Objects.requireNonNull(send, "send");
-    requireOutsideOfTransactions();
+    requireNoTransaction();
     attempt.invocation.beginHandoff();
     long startedAt = System.nanoTime();
     Decision<T, R> decision;
@@ -155,12 +155,12 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   /** Either the value to send or, if nothing may be sent, the exit to return. */
   private record Decision<T, R>(String code, @Nullable T value, @Nullable WorkExit<R> exit) {
 
-    static <T, R> Decision<T, R> again(String code) {
+    static <T, R> Decision<T, R> retry(String code) {
       return new Decision<>(code, null, WorkExit.retryBeforeEffect(code));
     }
   }
 
-  private void requireOutsideOfTransactions() {
+  private void requireNoTransaction() {
     if (attempt.transactions.current().isPresent()) {
       throw new FenceException(
           Problem.HANDOFF_MISUSED, "thenSend() cannot be called inside a transaction");
@@ -176,14 +176,14 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
     } catch (NotPreparedException e) {
       return e.refusal == null
           ? new Decision<>("denied", null, denied)
-          : Decision.again(e.refusal.code());
+          : Decision.retry(e.refusal.code());
     } catch (CancellationException e) {
-      return Decision.again("canceled");
+      return Decision.retry("canceled");
     } catch (Throwable e) { // includes Error: nothing has been sent yet
       attempt.errors.accept(e);
-      return Decision.again(
-          e instanceof HandoffNotCommittedException unproven
-              ? unproven.problem().code()
+      return Decision.retry(
+          e instanceof HandoffNotCommittedException notCommitted
+              ? notCommitted.problem().code()
               : "handoff_failed");
     }
   }
@@ -191,9 +191,9 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   /** A framework must commit its own transaction so that its synchronizations run. */
   private HandoffResult handOff(ResultHolder<T> holder) {
     HandoffCallback<RuntimeException> callback =
-        (same, token) -> {
-          holder.returned = action.run(same.dsl());
-          attempt.transactions.flush(same); // before the final checks
+        (configuration, token) -> {
+          holder.returned = action.run(configuration.dsl());
+          attempt.transactions.flush(configuration); // before the final checks
           return holder.returned.approved;
         };
     InvocationFence fence = attempt.invocation.ownFence();

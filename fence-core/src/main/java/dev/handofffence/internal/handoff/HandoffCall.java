@@ -71,7 +71,8 @@ final class HandoffCall<X extends Exception> {
     try {
       entered = call.guard().enter(call.transaction().driverConnection());
     } catch (SQLException e) {
-      throw call.cleanup().after(FenceErrors.statementFailed(e), HandoffExitSql::rollbackCall);
+      throw call.cleanup()
+          .afterFailure(FenceErrors.statementFailed(e), HandoffExitSql::rollbackCall);
     }
     if (!entered) {
       throw call.cleanup().canceled(null, HandoffExitSql::rollbackCall);

@@ -47,7 +47,7 @@ final class HandoffEntry {
     } catch (CancellationException neverSent) {
       throw FenceErrors.canceled(null);
     } catch (RuntimeException e) {
-      throw call.cleanup().after(e, HandoffExitSql::rollbackCall);
+      throw call.cleanup().afterFailure(e, HandoffExitSql::rollbackCall);
     }
     return evaluate(entryState);
   }
@@ -73,7 +73,7 @@ final class HandoffEntry {
       return OperationResult.success(entryState);
     }
     if (rowRefusal.isMissingRow()) {
-      return refusedAsAbsent(rowRefusal);
+      return refuseMissingRow(rowRefusal);
     }
     return refuse(rowRefusal.problem());
   }
@@ -84,7 +84,7 @@ final class HandoffEntry {
   }
 
   /** Distinguishes a missing row from one that a broken row-level security policy cannot lock. */
-  private OperationResult<EntryState> refusedAsAbsent(RowRefusal refusal) {
+  private OperationResult<EntryState> refuseMissingRow(RowRefusal refusal) {
     boolean isVisible =
         call.cleanup().query(c -> HandoffExitSql.isVisible(c, refusal, call.invocation().claim()));
     return refuse(isVisible ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
@@ -111,7 +111,7 @@ final class HandoffEntry {
     }
     DataAccessException failure = FenceErrors.statementFailed(e);
     if (!UNDEFINED_TABLE_OR_SCHEMA.contains(state)) {
-      throw call.cleanup().after(failure, HandoffExitSql::rollbackCall);
+      throw call.cleanup().afterFailure(failure, HandoffExitSql::rollbackCall);
     }
     if (!call.owner().needsSavepoints()
         || call.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {

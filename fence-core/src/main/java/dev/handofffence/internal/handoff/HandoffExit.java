@@ -58,7 +58,7 @@ final class HandoffExit {
     } catch (SQLException e) {
       return failed(e);
     } catch (RuntimeException e) {
-      throw call.cleanup().after(e, this::undo);
+      throw call.cleanup().afterFailure(e, this::undo);
     }
   }
 
@@ -71,7 +71,7 @@ final class HandoffExit {
     if (call.token().isCancelled()) {
       throw call.cleanup().canceled(thrown, this::rollbackCall);
     }
-    call.cleanup().after(thrown, this::undo);
+    call.cleanup().afterFailure(thrown, this::undo);
   }
 
   private void undo(SqlSession session) throws SQLException {
@@ -116,13 +116,13 @@ final class HandoffExit {
       throw FenceErrors.endedByCallback(e); // the transaction stays aborted
     }
     if (state.equals(TRANSACTION_ABORTED)) {
-      throw call.cleanup().first(Violations.swallowedError(e), this::undo);
+      throw call.cleanup().beforeThrowing(Violations.swallowedError(e), this::undo);
     }
     requireUnchanged(sessionAfter(e));
     if (state.equals(DIVISION_BY_ZERO)) {
       return Optional.of(call.cleanup().query(c -> HandoffExitSql.refuse(c, binds, call.owner())));
     }
-    throw call.cleanup().after(FenceErrors.statementFailed(e), this::undo);
+    throw call.cleanup().afterFailure(FenceErrors.statementFailed(e), this::undo);
   }
 
   /** Returns the session as the callback left it. */
@@ -138,12 +138,12 @@ final class HandoffExit {
 
   private void requireUnchanged(HandoffSession after) {
     if (after.transactionId() != prior.transactionId()) {
-      throw call.cleanup().after(FenceErrors.endedByCallback(null), this::undo);
+      throw call.cleanup().afterFailure(FenceErrors.endedByCallback(null), this::undo);
     }
     Optional<HandoffViolationException> violation =
         Violations.of(prior, after, HandoffEntrySql.scopes(call.invocation().claim()), call.mark());
     if (violation.isPresent()) {
-      throw call.cleanup().first(violation.get(), this::undo);
+      throw call.cleanup().beforeThrowing(violation.get(), this::undo);
     }
   }
 }

@@ -71,7 +71,7 @@ final class HandoffExitSql {
   private static final Condition DEADLINE_IS_AHEAD =
       DISPATCH.DEADLINE_AT.isNull().or(DISPATCH.DEADLINE_AT.gt(clock()));
 
-  private static final Field<Boolean> TIME_IS_LEFT =
+  private static final Field<Boolean> IS_UNEXPIRED =
       field(
           select(field(LEASE_IS_LIVE.and(DEADLINE_IS_AHEAD)))
               .from(DISPATCH)
@@ -83,7 +83,7 @@ final class HandoffExitSql {
    */
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
-          require(condition(TIME_IS_LEFT).and(SESSION_IS_UNCHANGED)),
+          require(condition(IS_UNEXPIRED).and(SESSION_IS_UNCHANGED)),
           IndexScans.RESTORE,
           set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
           setLocally(MARKER_SETTING, PRIOR_MARKER));
@@ -178,18 +178,19 @@ final class HandoffExitSql {
   private static final Script ROLLBACK_AND_CHECK_SCHEMA =
       Script.of(BACK_TO_OPERATION, RELEASE_OPERATION, READ_SCHEMA_MISSING);
 
-  private static final Field<Boolean> SEES_WORK = sees(WORK, HandoffRowsSql.WORK_KEY, "work");
-  private static final Field<Boolean> SEES_DISPATCH =
-      sees(DISPATCH, HandoffRowsSql.DISPATCH_KEY, "dispatch");
-  private static final Field<Boolean> SEES_PERMIT =
-      sees(PERMIT, HandoffRowsSql.PERMIT_KEY, "permit");
+  private static final Field<Boolean> WORK_IS_VISIBLE =
+      rowExists(WORK, HandoffRowsSql.WORK_KEY, "work");
+  private static final Field<Boolean> DISPATCH_IS_VISIBLE =
+      rowExists(DISPATCH, HandoffRowsSql.DISPATCH_KEY, "dispatch");
+  private static final Field<Boolean> PERMIT_IS_VISIBLE =
+      rowExists(PERMIT, HandoffRowsSql.PERMIT_KEY, "permit");
 
   private static final Statement READ_VISIBILITY =
-      Statement.ofRows(select(SEES_WORK, SEES_DISPATCH, SEES_PERMIT));
+      Statement.ofRows(select(WORK_IS_VISIBLE, DISPATCH_IS_VISIBLE, PERMIT_IS_VISIBLE));
 
   private HandoffExitSql() {}
 
-  private static Field<Boolean> sees(Table<?> table, Condition key, String name) {
+  private static Field<Boolean> rowExists(Table<?> table, Condition key, String name) {
     return field(field(selectCount().from(table).where(key)).gt(inline(0))).as(name);
   }
 
@@ -288,9 +289,9 @@ final class HandoffExitSql {
             .single();
     return seen.get(
         switch (absent) {
-          case WORK_NOT_FOUND -> SEES_WORK;
-          case DISPATCH_ABSENT -> SEES_DISPATCH;
-          default -> SEES_PERMIT;
+          case WORK_NOT_FOUND -> WORK_IS_VISIBLE;
+          case DISPATCH_ABSENT -> DISPATCH_IS_VISIBLE;
+          default -> PERMIT_IS_VISIBLE;
         });
   }
 

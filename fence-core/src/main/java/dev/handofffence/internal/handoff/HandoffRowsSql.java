@@ -81,7 +81,7 @@ final class HandoffRowsSql {
                   .returning(inline(1)));
 
   /** The previous statement stored the epoch number in the marker setting. */
-  private static final Field<Boolean> IS_USABLE =
+  private static final Field<Boolean> MATCHES_CLAIM =
       field(
               DISPATCH
                   .STATE
@@ -96,7 +96,7 @@ final class HandoffRowsSql {
   private static final Table<?> SCOPE_ROW = scope();
   private static final Table<?> WORK_ROW = work();
   private static final Table<?> DISPATCH_ROW = dispatch();
-  private static final Field<Boolean> DISPATCH_IS_OURS = column(DISPATCH_ROW, IS_USABLE);
+  private static final Field<Boolean> CLAIM_MATCHES = column(DISPATCH_ROW, MATCHES_CLAIM);
   private static final Table<?> PERMIT_ROW = permit();
 
   /** The first refusal that applies, or null. Evaluated after all locks are acquired. */
@@ -106,8 +106,8 @@ final class HandoffRowsSql {
           .when(
               column(WORK_ROW, WORK.FINAL_STATE).isNotNull(),
               refuse(RowRefusal.WORK_FAILED_OR_CANCELED))
-          .when(DISPATCH_IS_OURS.isNull(), refuse(RowRefusal.DISPATCH_ABSENT))
-          .when(DISPATCH_IS_OURS.eq(inline(false)), refuse(RowRefusal.CLAIM_LOST))
+          .when(CLAIM_MATCHES.isNull(), refuse(RowRefusal.DISPATCH_ABSENT))
+          .when(CLAIM_MATCHES.eq(inline(false)), refuse(RowRefusal.CLAIM_LOST))
           .when(column(PERMIT_ROW, PERMIT.STATE).isNull(), refuse(RowRefusal.PERMIT_ABSENT))
           .when(
               column(PERMIT_ROW, PERMIT.STATE).ne(inline(PermitState.admitted)),
@@ -188,7 +188,7 @@ final class HandoffRowsSql {
     Field<UUID> key =
         when(column(WORK_ROW, WORK.FINAL_STATE).isNull(), column(WORK_ROW, WORK.WORK_ID));
     return select(
-            IS_USABLE,
+            MATCHES_CLAIM,
             WAS_ACCEPTED,
             DISPATCH.CANCEL_REQUESTED_AT,
             DISPATCH.LEASE_EXPIRES_AT,
@@ -204,7 +204,7 @@ final class HandoffRowsSql {
     return select(PERMIT.STATE)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
-        .and(PERMIT.WORK_ID.eq(when(condition(DISPATCH_IS_OURS), WORK_ID)))
+        .and(PERMIT.WORK_ID.eq(when(condition(CLAIM_MATCHES), WORK_ID)))
         .and(PERMIT.LEASE_GENERATION.eq(LEASE_GENERATION))
         .forNoKeyUpdate()
         .asTable("p");

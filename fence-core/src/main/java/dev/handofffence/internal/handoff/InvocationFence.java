@@ -39,7 +39,7 @@ final class InvocationFence implements HandoffFence {
     requireNonNull(transaction, "transaction");
     requireNonNull(authorizeAndRecordHandoff, "authorizeAndRecordHandoff");
     requireNonNull(cancellation, "cancellation");
-    return admit(
+    return callExclusively(
         () -> BorrowedConnection.of(transaction),
         TransactionOwner.CALLER,
         () -> authorizeAndRecordHandoff.authorizeAndRecord(transaction, cancellation),
@@ -47,10 +47,10 @@ final class InvocationFence implements HandoffFence {
   }
 
   /**
-   * Runs in a transaction that was begun for this call, and sets its isolation level. The library's
-   * own transaction commits in the last round trip if the callback returns true, but is treated as
-   * the caller's if it has already executed a statement. The transaction must be rolled back unless
-   * the result is a prepared handoff.
+   * Runs in a transaction that was begun for this call, and sets its isolation level. If the
+   * library owns the transaction and the callback returns true, the last round trip commits it. A
+   * library transaction that has already executed a statement is treated as caller-owned. The
+   * transaction must be rolled back unless the result is a prepared handoff.
    */
   <X extends Exception> OperationResult<HandoffResult> executeIn(
       TransactionOwner owner,
@@ -58,7 +58,7 @@ final class InvocationFence implements HandoffFence {
       HandoffCallback<X> callback,
       CancellationToken cancellation)
       throws X {
-    return admit(
+    return callExclusively(
         () -> BorrowedConnection.of(transaction),
         owner,
         () -> callback.authorizeAndRecord(transaction, cancellation),
@@ -74,7 +74,7 @@ final class InvocationFence implements HandoffFence {
     requireNonNull(transaction, "transaction");
     requireNonNull(authorizeAndRecordHandoff, "authorizeAndRecordHandoff");
     requireNonNull(cancellation, "cancellation");
-    return admit(
+    return callExclusively(
         () -> BorrowedConnection.of(transaction),
         TransactionOwner.CALLER,
         () -> authorizeAndRecordHandoff.authorizeAndRecord(transaction, cancellation),
@@ -96,7 +96,7 @@ final class InvocationFence implements HandoffFence {
     }
   }
 
-  private <X extends Exception> OperationResult<HandoffResult> admit(
+  private <X extends Exception> OperationResult<HandoffResult> callExclusively(
       Supplier<BorrowedConnection> transaction,
       TransactionOwner owner,
       HandoffCall.Callback<X> callback,

@@ -38,8 +38,9 @@ final class TransactionOutcomeSql {
           .as("status");
 
   /**
-   * A commit is visible before it is replicated if its wait was canceled or the primary restarted.
-   * A row lock writes WAL, so this transaction waits until the standby has all earlier commits.
+   * An unreplicated commit becomes visible if the wait for the standby is canceled or the primary
+   * restarts. A row lock writes WAL, so this transaction waits until the standby has all earlier
+   * commits.
    */
   private static final Field<Integer> AWAIT_STANDBY =
       when(

@@ -2,11 +2,11 @@ package dev.handofffence.internal.handoff;
 
 /** The party that begins and commits the transaction of a handoff. */
 enum TransactionOwner {
-  /** The application does both. The fence changes none of its timeouts. */
+  /** The application. The fence does not change the transaction's timeouts. */
   CALLER,
-  /** A framework does both, at the library's request. The handoff timeouts apply. */
+  /** A framework, at the library's request. The handoff timeouts apply. */
   FRAMEWORK,
-  /** The fence does both, within its two round trips. The handoff timeouts apply. */
+  /** The fence itself, within its two round trips. The handoff timeouts apply. */
   LIBRARY;
 
   /**

@@ -99,7 +99,10 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
-  /** Runs one round trip for a secondary user. Closes the connection again if it was not open. */
+  /**
+   * Runs one round trip on a shared connection. If this call opens the connection, it also closes
+   * it.
+   */
   @SuppressWarnings("try") // the resource is only closed
   public <T> T borrow(SqlFunction<T> statements) throws SQLException {
     lock.lock();

@@ -176,8 +176,8 @@ final class OutcomeRules {
         permits(PermitState.unresolved)
             .allMatch(permit -> names(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
     if (coversAll && rejectsOperationOfLostPermit()) {
-      // Without a provider key, other lost attempts remain possible. A timeout of zero ends the
-      // wait.
+      // Without a provider key, other lost attempts may have had an effect,
+      // so the pending job times out immediately instead of failing.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
     return namedIs(PermitState.unresolved) && coversAll ? Decision.FAILED : null;

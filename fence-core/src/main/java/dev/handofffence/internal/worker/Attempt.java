@@ -46,7 +46,7 @@ final class Attempt {
   }
 
   private final ClaimedWork work;
-  private final ContractRow terms;
+  private final ContractRow contractRow;
   private final Registration<?, ?> contract;
   private final Engine engine;
   private final long claimedAt;
@@ -73,17 +73,17 @@ final class Attempt {
   /**
    * Creates an attempt for a new claim.
    *
-   * @param terms the contract settings stored when the job was enqueued
+   * @param contractRow the contract settings stored when the job was enqueued
    * @param claimedAt {@link System#nanoTime()} before the claim query was sent
    */
   Attempt(
       ClaimedWork work,
-      ContractRow terms,
+      ContractRow contractRow,
       Registration<?, ?> contract,
       Engine engine,
       long claimedAt) {
     this.work = work;
-    this.terms = terms;
+    this.contractRow = contractRow;
     this.contract = contract;
     this.engine = engine;
     this.claimedAt = claimedAt;
@@ -102,8 +102,8 @@ final class Attempt {
     return work.claim().workId();
   }
 
-  ContractRow terms() {
-    return terms;
+  ContractRow contractRow() {
+    return contractRow;
   }
 
   Registration<?, ?> contract() {
@@ -141,7 +141,7 @@ final class Attempt {
 
   /** Updates the lease. Counting from before the query keeps the local expiry conservative. */
   void extend(long sentAt, long remainingNanos) {
-    double duration = terms.leaseDuration().toNanos();
+    double duration = contractRow.leaseDuration().toNanos();
     leaseEndsAt = sentAt + remainingNanos;
     renewAt =
         sentAt
@@ -175,7 +175,7 @@ final class Attempt {
   }
 
   boolean isStartOverdue(long now) {
-    return nanosSinceClaim(now) > terms.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
+    return nanosSinceClaim(now) > contractRow.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
   }
 
   void submitted() {
@@ -281,7 +281,7 @@ final class Attempt {
   }
 
   private boolean hasProvider() {
-    return engine.waits().hasProvider(terms.key());
+    return engine.waits().hasProvider(contractRow.key());
   }
 
   AttemptOutcome outcome() {
@@ -293,12 +293,12 @@ final class Attempt {
    * losing it in a crash would suspend the job.
    */
   boolean isUrgent() {
-    return !mayBeRepeated(terms) || exit == Exit.THROTTLED || hasProvider();
+    return !mayBeRepeated(contractRow) || exit == Exit.THROTTLED || hasProvider();
   }
 
   /** Whether another attempt with the same provider key is safe. */
-  private static boolean mayBeRepeated(ContractRow terms) {
-    return terms.providerSafety() == ProviderSafety.IDEMPOTENT
-        || terms.providerSafety() == ProviderSafety.PROVIDER_KEYED;
+  private static boolean mayBeRepeated(ContractRow contractRow) {
+    return contractRow.providerSafety() == ProviderSafety.IDEMPOTENT
+        || contractRow.providerSafety() == ProviderSafety.PROVIDER_KEYED;
   }
 }

@@ -36,8 +36,8 @@ final class Attempts {
   private static final long PREFETCH_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * With fewer expected starts per window, slow attempts free their slots too irregularly to
-   * prefetch.
+   * The minimum number of expected starts per window for prefetching slow attempts. Below it, slots
+   * become free too irregularly.
    */
   private static final int MIN_STEADY_STARTS = 8;
 
@@ -189,7 +189,7 @@ final class Attempts {
   }
 
   private static boolean hasWaitedTooLong(Attempt attempt, long now) {
-    long bound = Math.min(MAX_WAIT_NANOS, attempt.terms().leaseDuration().toNanos() / 10);
+    long bound = Math.min(MAX_WAIT_NANOS, attempt.contractRow().leaseDuration().toNanos() / 10);
     return attempt.nanosSinceClaim(now) > bound;
   }
 

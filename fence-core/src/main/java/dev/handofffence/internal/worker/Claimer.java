@@ -215,9 +215,9 @@ final class Claimer {
       }
     }
     for (ClaimedWork work : batch.jobs()) {
-      ContractRow terms = terms(work.partition().contractKey());
-      Registration<?, ?> contract = Objects.requireNonNull(contracts.find(terms));
-      Attempt attempt = new Attempt(work, terms, contract, engine, sentAt);
+      ContractRow contractRow = contractRow(work.partition().contractKey());
+      Registration<?, ?> contract = Objects.requireNonNull(contracts.find(contractRow));
+      Attempt attempt = new Attempt(work, contractRow, contract, engine, sentAt);
       if (engine.hold(attempt)) {
         claimed.add(attempt);
       } else {
@@ -263,11 +263,11 @@ final class Claimer {
   private boolean canPrefetch(long contractKey) {
     return engine.isBackground()
         && !waits.hasProvider(contractKey)
-        && !contracts.providers().containsKey(terms(contractKey).name());
+        && !contracts.providers().containsKey(contractRow(contractKey).name());
   }
 
   /** The poll that found the partition has cached its contract. */
-  private ContractRow terms(long contractKey) {
+  private ContractRow contractRow(long contractKey) {
     return Objects.requireNonNull(engine.context().rows().find(contractKey));
   }
 }

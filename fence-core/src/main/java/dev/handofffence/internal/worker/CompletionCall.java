@@ -23,8 +23,8 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /**
- * Runs one completion callback, on the thread that creates it, in the transaction that deletes its
- * event.
+ * Runs one completion callback in the transaction that deletes its event. Must run on the thread
+ * that created this object.
  */
 final class CompletionCall {
 

@@ -30,7 +30,7 @@ final class CompletionLoop {
   /** At most about 1/20 of the time is spent polling. */
   private static final int POLL_COST_FACTOR = 20;
 
-  /** Bounds the threads that a backlog loses to aborted callbacks that never return. */
+  /** The maximum number of threads per backlog that may be stuck in aborted callbacks. */
   private static final int MAX_STUCK = 50;
 
   private final WorkerContext context;
@@ -78,7 +78,7 @@ final class CompletionLoop {
     return loop;
   }
 
-  /** Saves a poll after this worker has finished a job. */
+  /** Marks the backlog as due after this worker finishes a job, which avoids waiting for a poll. */
   void expectEvent(Partition partition) {
     String contract = Objects.requireNonNull(context.rows().find(partition.contractKey())).name();
     if (scheduler.markDue(new Backlog(contract, partition.contractKey(), partition.scopeKey()))) {
@@ -157,7 +157,7 @@ final class CompletionLoop {
     return found;
   }
 
-  /** Returns false if there was nothing to ask for. */
+  /** Returns false if no backlog is eligible for a claim. */
   private boolean claim() throws SQLException {
     List<Quota> quotas = scheduler.nextClaim();
     quotas.removeIf(

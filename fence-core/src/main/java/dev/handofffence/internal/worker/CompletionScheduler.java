@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which completion events to claim and when their callbacks start. One contract cannot use
- * all slots, and one scope cannot use all of its contract's, so blocked callbacks do not delay the
- * others. Thread-safe.
+ * all slots, and one scope cannot use all slots of a contract, so blocked callbacks do not delay
+ * the others. Thread-safe.
  */
 final class CompletionScheduler {
 

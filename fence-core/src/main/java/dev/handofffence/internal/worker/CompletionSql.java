@@ -149,7 +149,8 @@ final class CompletionSql {
   }
 
   /**
-   * Counts a call of each due event, schedules its retry and reads its job. Skips locked events.
+   * Increments the attempt count of each due event, schedules its retry and reads its job. Skips
+   * locked events.
    */
   static List<CompletionEvent> claim(Connection runtime, StoreIdentity store, List<Quota> quotas)
       throws SQLException {

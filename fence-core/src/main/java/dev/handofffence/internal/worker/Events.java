@@ -90,7 +90,7 @@ final class Events {
       long elapsedNanos) {
     event.accept(
         new AttemptEvent(
-            attempt.terms().name(),
+            attempt.contractRow().name(),
             attempt.claim().scope(),
             attempt.workId(),
             attempt.claim().attempt(),

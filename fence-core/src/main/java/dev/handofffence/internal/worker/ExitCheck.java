@@ -25,7 +25,7 @@ final class ExitCheck {
     WorkExit<?> observed = invocation.observed();
     boolean lacksHandoff =
         (isAccepted(exit) || exit instanceof WorkExit.Rejected)
-            && attempt.terms().providerSafety() != ProviderSafety.IDEMPOTENT
+            && attempt.contractRow().providerSafety() != ProviderSafety.IDEMPOTENT
             && !invocation.hasCommittedHandoff();
     if (lacksHandoff && isAccepted(exit)) {
       return WorkExit.ambiguous(report(attempt, Problem.HANDOFF_MISSING));

@@ -53,7 +53,7 @@ final class Heartbeat {
 
   private volatile boolean registered;
   private volatile boolean drainRequested;
-  private volatile boolean isNotified;
+  private volatile boolean notificationsRequested;
 
   /** This and the following fields are confined to the loop's thread. */
   private long nextHeartbeatAt = System.nanoTime();
@@ -105,7 +105,7 @@ final class Heartbeat {
   }
 
   boolean requestsNotifications() {
-    return isNotified;
+    return notificationsRequested;
   }
 
   boolean drainRequested() {
@@ -116,10 +116,10 @@ final class Heartbeat {
     boolean notify =
         config.useNotifications() && isWaitingForJobs.getAsBoolean() && !limit.isExceeded();
     if (!connection.isOpen()) {
-      isNotified = false; // a new session may have missed notifications
+      notificationsRequested = false; // a new session may have missed notifications
       nextHeartbeatAt = System.nanoTime();
     }
-    if (notify != isNotified || nextHeartbeatAt - System.nanoTime() <= 0) {
+    if (notify != notificationsRequested || nextHeartbeatAt - System.nanoTime() <= 0) {
       sendHeartbeat(notify);
       recordStatistics();
     }
@@ -140,23 +140,30 @@ final class Heartbeat {
         connection.inOneRoundTrip(
             c ->
                 WorkerSql.sendHeartbeat(
-                    c, server, store, self, notify, isNotified, config.useNotifications()));
+                    c,
+                    server,
+                    store,
+                    self,
+                    notify,
+                    notificationsRequested,
+                    config.useNotifications()));
     StoreCheck.require(result.store(), store);
     checkIntegrity();
 
     nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
-    boolean wasNotified = isNotified && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
+    boolean wasRequested =
+        notificationsRequested && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
     boolean changed =
         !registered
             || drainRequested != result.drainRequested()
-            || (notify ? !wasNotified : isNotified);
+            || (notify ? !wasRequested : notificationsRequested);
     lastHeartbeatAt = sentAt;
     registered = true;
     drainRequested = result.drainRequested();
-    isNotified = notify;
+    notificationsRequested = notify;
     warnIfPrivileged();
     if (changed) {
-      onWake.run(); // enqueues before or after this heartbeat send no notification
+      onWake.run(); // poll for jobs that were enqueued without a notification
     }
   }
 

@@ -55,7 +55,7 @@ final class Invoker {
   void invoke(Attempt attempt) {
     JobMdc.run(
         attempt.workId(),
-        attempt.terms().name(),
+        attempt.contractRow().name(),
         attempt.claim().scope(),
         attempt.claim().attempt(),
         () -> {
@@ -95,7 +95,7 @@ final class Invoker {
     } catch (Throwable e) { // including Errors: the effect may have happened
       threw(attempt, call.invocation, "executor_exception", e);
     } finally {
-      attempt.sent(call.invocation.mayHaveSent(attempt.terms().providerSafety()));
+      attempt.sent(call.invocation.mayHaveSent(attempt.contractRow().providerSafety()));
       events.exited(attempt, System.nanoTime() - startedAt);
     }
   }
@@ -104,24 +104,24 @@ final class Invoker {
 
   /** Prepares the call. If the job cannot run here, sets the outcome and returns null. */
   private <P, R> @Nullable Call<P, R> prepare(Attempt attempt, Registration<P, R> contract) {
-    ContractRow terms = attempt.terms();
+    ContractRow contractRow = attempt.contractRow();
     String failureCode = "payload_undecodable";
     try {
-      if (!isReadable(contract.definition(), terms)) {
+      if (!isReadable(contract.definition(), contractRow)) {
         attempt.setOutcome(Exit.UNAVAILABLE, "payload_format_unknown", null);
         return null;
-      } else if (!isResultCompatible(contract.definition(), terms)) {
+      } else if (!isResultCompatible(contract.definition(), contractRow)) {
         attempt.setOutcome(Exit.UNAVAILABLE, "result_format_unknown", null);
         return null;
-      } else if (!isIntact(attempt.work(), terms)) {
+      } else if (!isIntact(attempt.work(), contractRow)) {
         attempt.setOutcome(Exit.UNAVAILABLE, "payload_hash_mismatch", null);
         return null;
       }
       P payload =
           WorkReader.payload(
               contract.definition(),
-              terms.version(),
-              terms.payloadFormat(),
+              contractRow.version(),
+              contractRow.payloadFormat(),
               attempt.work().payload());
       failureCode = "executor_unavailable";
       Invocation invocation = binder.prepare(attempt.claim(), () -> isCurrent(attempt));
@@ -153,26 +153,27 @@ final class Invoker {
   }
 
   /** Whether the payload matches the fingerprint stored at enqueue time. */
-  private static boolean isIntact(ClaimedWork work, ContractRow terms) {
+  private static boolean isIntact(ClaimedWork work, ContractRow contractRow) {
     return MessageDigest.isEqual(
-        work.fingerprint(), Fingerprint.of(terms.name(), terms.payloadFormat(), work.payload()));
+        work.fingerprint(),
+        Fingerprint.of(contractRow.name(), contractRow.payloadFormat(), work.payload()));
   }
 
-  private static boolean isReadable(WorkContract<?, ?> contract, ContractRow terms) {
-    return WorkReader.codec(contract, terms.version())
-        .filter(codec -> codec.format().equals(terms.payloadFormat()))
+  private static boolean isReadable(WorkContract<?, ?> contract, ContractRow contractRow) {
+    return WorkReader.codec(contract, contractRow.version())
+        .filter(codec -> codec.format().equals(contractRow.payloadFormat()))
         .isPresent();
   }
 
   /** Whether the registered and stored result formats match, or either side has no result. */
-  private static boolean isResultCompatible(WorkContract<?, ?> contract, ContractRow terms) {
+  private static boolean isResultCompatible(WorkContract<?, ?> contract, ContractRow contractRow) {
     return !contract.hasResult()
-        || !hasResult(terms)
-        || contract.resultCodec().format().equals(terms.resultFormat());
+        || !hasResult(contractRow)
+        || contract.resultCodec().format().equals(contractRow.resultFormat());
   }
 
-  private static boolean hasResult(ContractRow terms) {
-    return !terms.resultFormat().equals(PayloadCodecs.NONE);
+  private static boolean hasResult(ContractRow contractRow) {
+    return !contractRow.resultFormat().equals(PayloadCodecs.NONE);
   }
 
   private <R> void applyExit(
@@ -210,7 +211,7 @@ final class Invoker {
    * If the result cannot be stored, the job succeeds without it, and the history has the reason.
    */
   private <R> void succeeded(Attempt attempt, WorkContract<?, R> definition, @Nullable R result) {
-    if (!definition.hasResult() || !hasResult(attempt.terms())) {
+    if (!definition.hasResult() || !hasResult(attempt.contractRow())) {
       attempt.setOutcome(Exit.SUCCEEDED, null, null);
     } else if (result == null) {
       attempt.setOutcome(Exit.SUCCEEDED, "result_missing", null);

@@ -67,7 +67,7 @@ final class LeaseRenewer {
 
   /** Returns the minimum delay between renewal batches. */
   private static long batchWindowNanos(Attempt attempt) {
-    return attempt.terms().leaseDuration().toNanos() / 50;
+    return attempt.contractRow().leaseDuration().toNanos() / 50;
   }
 
   private void renew(List<Attempt> due) throws SQLException {

@@ -36,7 +36,7 @@ final class Rollups {
   void add(Attempt attempt) {
     switch (attempt.outcome().exit()) {
       case SUCCEEDED, PENDING ->
-          count(new Cause(attempt.terms().name(), "succeeded", "", ""), attempt);
+          count(new Cause(attempt.contractRow().name(), "succeeded", "", ""), attempt);
       case NO_EFFECT, REJECTED -> countFailure("declined", attempt);
       case RETRY, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE -> countFailure("error", attempt);
       case CLAIM_RELEASED, POSTPONED, SNOOZED, LOST, EXPIRED -> {}
@@ -44,7 +44,7 @@ final class Rollups {
   }
 
   private synchronized void countFailure(String kind, Attempt attempt) {
-    String contract = attempt.terms().name();
+    String contract = attempt.contractRow().name();
     Cause cause =
         new Cause(
             contract,

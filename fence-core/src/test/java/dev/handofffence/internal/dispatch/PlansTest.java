@@ -194,14 +194,14 @@ class PlansTest {
     private final Store store;
     private final SteppedWorker worker;
     private final Connection dispatcher;
-    private final DispatchPoller limit;
+    private final DispatchPoller poller;
     private final LostLeases lost;
 
     PageCounter(Store store) throws SQLException {
       this.store = store;
       this.worker = new SteppedWorker(store);
       this.dispatcher = store.database.dispatcher().getConnection();
-      this.limit =
+      this.poller =
           new DispatchPoller(
               store.identity(), new ContractTable(), row -> row.name().equals(ours.name()));
       this.lost = new LostLeases(store.identity());
@@ -220,7 +220,7 @@ class PlansTest {
       List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, FIXED_TIME));
       List<Claim> claims = new ArrayList<>();
       pages.put("enqueue", count(worker.connection, this::enqueue));
-      pages.put("poll", count(dispatcher, () -> limit.poll(dispatcher)));
+      pages.put("poll", count(dispatcher, () -> poller.poll(dispatcher)));
       pages.put(
           "take",
           count(
@@ -236,12 +236,12 @@ class PlansTest {
       pages.put("fail", countFinish(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
       List<Claim> dead = claims.subList(3 * BATCH, 4 * BATCH);
       dead.forEach(claim -> store.expireLease(claim.workId()));
-      pages.put("overdue", count(dispatcher, () -> limit.overdue(dispatcher, 100)));
+      pages.put("overdue", count(dispatcher, () -> poller.overdue(dispatcher, 100)));
       pages.put(
           "settle",
           count(
               worker.connection,
-              () -> lost.settle(worker.connection, limit.overdue(dispatcher, 100))));
+              () -> lost.settle(worker.connection, poller.overdue(dispatcher, 100))));
       return pages;
     }
 

@@ -32,13 +32,13 @@ class PollTest {
 
   private Store store;
   private Connection dispatcher;
-  private DispatchPoller limit;
+  private DispatchPoller poller;
 
   @BeforeEach
   void open() throws SQLException {
     store = new Store();
     dispatcher = store.database.dispatcher().getConnection();
-    limit = limit(store.identity());
+    poller = poller(store.identity());
   }
 
   @AfterEach
@@ -47,7 +47,7 @@ class PollTest {
     store.close();
   }
 
-  private DispatchPoller limit(StoreIdentity identity) {
+  private DispatchPoller poller(StoreIdentity identity) {
     return new DispatchPoller(
         identity,
         contracts,
@@ -59,7 +59,7 @@ class PollTest {
 
   @Test
   void emptyStore_hasNothingToDo() throws SQLException {
-    assertThat(limit.poll(dispatcher)).isEqualTo(new PollResult(List.of(), null, true));
+    assertThat(poller.poll(dispatcher)).isEqualTo(new PollResult(List.of(), null, true));
   }
 
   @Test
@@ -67,7 +67,7 @@ class PollTest {
     WorkRows.of(store.database, ours).inScopes("'tenant-' || n % 5").write(500);
     WorkRows.of(store.database, ours).in(Store.SCOPE).priority(9).write(3);
 
-    PollResult poll = limit.poll(dispatcher);
+    PollResult poll = poller.poll(dispatcher);
 
     assertThat(poll.partitions())
         .hasSize(6)
@@ -87,7 +87,7 @@ class PollTest {
         .due("now() - interval '3 hours' + n * interval '2 hours'")
         .write(5);
 
-    PollResult poll = limit.poll(dispatcher);
+    PollResult poll = poller.poll(dispatcher);
 
     assertThat(poll.partitions()).containsExactlyElementsOf(partitions("due_at < now()"));
     assertThat(poll.nextDueIn()).isBetween(Duration.ofMinutes(30), Duration.ofHours(1));
@@ -99,7 +99,7 @@ class PollTest {
     WorkRows.of(store.database, ours).inScopes("'tenant-1'").write(1);
 
     for (int i = 0; i < 3; i++) {
-      PollResult poll = limit.poll(dispatcher);
+      PollResult poll = poller.poll(dispatcher);
       assertThat(poll.isComplete()).isTrue();
       assertThat(poll.partitions()).hasSize(1);
       assertThat(contracts.find(poll.partitions().get(0).contractKey()))
@@ -112,25 +112,25 @@ class PollTest {
 
   @Test
   void newContract_isFoundByNextPoll() throws SQLException {
-    limit.poll(dispatcher);
+    poller.poll(dispatcher);
     WorkRows.of(store.database, ours).in(Store.SCOPE).write(1);
 
-    assertThat(limit.poll(dispatcher).partitions()).hasSize(1);
+    assertThat(poller.poll(dispatcher).partitions()).hasSize(1);
   }
 
   @Test
   void moreThanAThousandPartitions_needTwoPolls() throws SQLException {
     WorkRows.of(store.database, ours).inScopes("'tenant-' || n").write(1_200);
 
-    PollResult first = limit.poll(dispatcher);
-    PollResult second = limit.poll(dispatcher);
+    PollResult first = poller.poll(dispatcher);
+    PollResult second = poller.poll(dispatcher);
 
     assertThat(first.isComplete()).isFalse();
     assertThat(second.isComplete()).isTrue();
     Set<Partition> seen = new HashSet<>(first.partitions());
     seen.addAll(second.partitions());
     assertThat(seen).hasSize(1_200);
-    assertThat(limit.poll(dispatcher).partitions()).isEqualTo(first.partitions());
+    assertThat(poller.poll(dispatcher).partitions()).isEqualTo(first.partitions());
   }
 
   @Test
@@ -138,8 +138,8 @@ class PollTest {
     WorkRows.of(store.database, ours).in(Store.SCOPE).write(1);
     store.rotateEpoch();
 
-    assertThat(limit(store.identity()).poll(dispatcher).partitions()).isEmpty();
-    assertThatThrownBy(() -> limit.poll(dispatcher))
+    assertThat(poller(store.identity()).poll(dispatcher).partitions()).isEmpty();
+    assertThatThrownBy(() -> poller.poll(dispatcher))
         .isInstanceOfSatisfying(
             UnusableStoreException.class,
             refused -> assertThat(refused.problem()).isEqualTo(Problem.EPOCH_MISMATCH));
@@ -149,7 +149,7 @@ class PollTest {
   void differentStore_isRejected() {
     StoreIdentity other = new StoreIdentity(UUID.randomUUID(), store.identity().epoch());
 
-    assertThatThrownBy(() -> limit(other).poll(dispatcher))
+    assertThatThrownBy(() -> poller(other).poll(dispatcher))
         .isInstanceOfSatisfying(
             UnusableStoreException.class,
             refused -> assertThat(refused.problem()).isEqualTo(Problem.STORE_MISMATCH));

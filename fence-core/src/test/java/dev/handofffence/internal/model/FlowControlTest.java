@@ -41,7 +41,7 @@ class FlowControlTest {
   /** The index of each worker's last completed step, and the committed rows. */
   private record Cluster(List<Integer> workers, int leases, boolean paused) {
 
-    Cluster move(int worker, int step, int newLeases) {
+    Cluster step(int worker, int step, int newLeases) {
       List<Integer> moved = new ArrayList<>(workers);
       moved.set(worker, step);
       return new Cluster(moved, leases + newLeases, paused);
@@ -88,7 +88,7 @@ class FlowControlTest {
   }
 
   private void advance(Cluster now, int worker) {
-    pending.add(now.move(worker, 0, 0)); // crashes or is refused
+    pending.add(now.step(worker, 0, 0)); // crashes or is refused
     int next = now.workers.get(worker) + 1;
     boolean proceeds =
         switch (steps.get(next)) {
@@ -99,9 +99,9 @@ class FlowControlTest {
         };
     if (steps.get(next) == Step.COMMIT) {
       violated |= now.paused || now.leases > 0;
-      pending.add(now.move(worker, 0, 1));
+      pending.add(now.step(worker, 0, 1));
     } else if (proceeds) {
-      pending.add(now.move(worker, next, 0));
+      pending.add(now.step(worker, next, 0));
     }
   }
 

@@ -69,7 +69,7 @@ final class Operators extends Steps {
 
   private void readWork() {
     if (!has(Rule.STATE_IN_ONE_STATEMENT) && s.now.dispatch != Dispatch.ABSENT) {
-      move(
+      step(
           State.APPLICATION,
           "reads that the job has not failed",
           (n, self) -> self.step = Step.READING);
@@ -78,7 +78,7 @@ final class Operators extends Steps {
 
   private void readDispatch() {
     boolean readsAsSucceeded = s.now.dispatch == Dispatch.ABSENT;
-    move(
+    step(
         State.APPLICATION,
         readsAsSucceeded
             ? "reads that it has no dispatch row: it succeeded"
@@ -147,7 +147,7 @@ final class Operators extends Steps {
 
   private void observation(int i, Finding evidence) {
     if (s.actors[i].unlockedRead == null) {
-      move(
+      step(
           i,
           evidence.observation,
           (n, self) -> {
@@ -179,7 +179,7 @@ final class Operators extends Steps {
         (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
             && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(s.now));
     if (!isAllowed && a.unlockedRead == null) {
-      move(i, "is refused, since the job has changed", (n, self) -> self.resetToIdle());
+      step(i, "is refused, since the job has changed", (n, self) -> self.resetToIdle());
       return;
     }
     transact(

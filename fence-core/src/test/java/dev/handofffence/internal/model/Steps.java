@@ -53,7 +53,7 @@ abstract class Steps {
     return rules.contains(rule);
   }
 
-  final void move(int actor, String description, Change change) {
+  final void step(int actor, String description, Change change) {
     sink.onStep(actor, description, "", change);
   }
 
@@ -95,9 +95,9 @@ abstract class Steps {
       Change unacknowledged) {
     Transaction unlockedRead = s.actors[actor].unlockedRead;
     if (unlockedRead == null && isAllowed && t.lockRule != null && !has(t.lockRule)) {
-      move(actor, "reads without locking", (n, self) -> self.unlockedRead = t);
+      step(actor, "reads without locking", (n, self) -> self.unlockedRead = t);
     } else if (unlockedRead == t && t != Transaction.ENQUEUE && s.now.dispatch == Dispatch.ABSENT) {
-      move(actor, "finds that the row was deleted", (n, self) -> self.resetToIdle());
+      step(actor, "finds that the row was deleted", (n, self) -> self.resetToIdle());
     } else if (unlockedRead == t || (unlockedRead == null && isAllowed)) {
       if (locking.begin(actor, t, s)) {
         commit(actor, t, description, writes, acknowledged, unacknowledged);
@@ -106,7 +106,7 @@ abstract class Steps {
   }
 
   /** Returns whether a transaction that stays open can acquire its locks. */
-  final boolean locks(int actor, Transaction t) {
+  final boolean tryLock(int actor, Transaction t) {
     return locking.begin(actor, t, s);
   }
 
@@ -117,7 +117,7 @@ abstract class Steps {
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
-    boolean isFlushed = t.flushes != null && has(t.flushes);
+    boolean isFlushed = t.flushRule != null && has(t.flushRule);
     Change committed =
         (n, self) -> {
           writes.on(n, self);
@@ -126,7 +126,7 @@ abstract class Steps {
             n.flush();
           }
         };
-    move(actor, description, then(committed, acknowledged));
+    step(actor, description, then(committed, acknowledged));
     fault(
         actor,
         description,

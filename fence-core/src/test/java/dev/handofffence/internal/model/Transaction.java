@@ -47,18 +47,18 @@ enum Transaction {
       DISPATCH,
       PERMIT);
 
-  /** The rule that requires reading under the lock, or null if no search disables it. */
+  /** The rule that requires reading under the lock, or null if the model never disables it. */
   final @Nullable Rule lockRule;
 
   /** The rule that requires a flushed commit, or null if there is none. */
-  final @Nullable Rule flushes;
+  final @Nullable Rule flushRule;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   final List<Lock> locks;
 
-  Transaction(@Nullable Rule lockRule, @Nullable Rule flushes, Lock... locks) {
+  Transaction(@Nullable Rule lockRule, @Nullable Rule flushRule, Lock... locks) {
     this.lockRule = lockRule;
-    this.flushes = flushes;
+    this.flushRule = flushRule;
     this.locks = List.of(locks);
   }
 }

@@ -74,7 +74,7 @@ final class Workers extends Steps {
     if (!has(Rule.RECORD_IS_READ_AFTER_LOCK)
         && s.now.dispatch == Dispatch.LEASED
         && !s.now.hasHandoff()) {
-      move(i, "finds no handoff record", (n, self) -> self.sawNoRecord = true);
+      step(i, "finds no handoff record", (n, self) -> self.sawNoRecord = true);
     }
     transact(
         i,
@@ -98,11 +98,11 @@ final class Workers extends Steps {
   private void start(int i) {
     if (!setup.has(Feature.FENCE)) {
       send(i);
-    } else if (locks(i, Transaction.HANDOFF)) {
+    } else if (tryLock(i, Transaction.HANDOFF)) {
       if (isActiveEpoch(i) && mayHandOff(s.actors[i]) && isInTime()) {
-        move(i, "starts, and its handoff locks the rows", runs(Step.IN_HANDOFF));
+        step(i, "starts, and its handoff locks the rows", runs(Step.IN_HANDOFF));
       } else {
-        move(i, "starts, and the fence refuses", ends(Exit.RETRY));
+        step(i, "starts, and the fence refuses", ends(Exit.RETRY));
       }
     }
   }
@@ -119,7 +119,7 @@ final class Workers extends Steps {
 
   private void decideHandoff(int i) {
     if (!isInTime()) {
-      move(i, "is refused after the callback", ends(Exit.RETRY));
+      step(i, "is refused after the callback", ends(Exit.RETRY));
       return;
     }
     commit(
@@ -139,24 +139,24 @@ final class Workers extends Steps {
 
   private void verifyCommit(int i) {
     Actor a = s.actors[i];
-    move(i, "cannot tell whether its handoff committed", ends(Exit.UNKNOWN));
+    step(i, "cannot tell whether its handoff committed", ends(Exit.UNKNOWN));
     // Another transaction may have reused the id of a lost one.
     if (s.now.isInLedger(a) || (a.isForgotten && !has(Rule.COMMIT_IS_VERIFIED))) {
-      move(i, "learns that its handoff committed", runs(Step.PREPARED));
+      step(i, "learns that its handoff committed", runs(Step.PREPARED));
     }
   }
 
   private void send(int i) {
-    move(i, "sends, and the effect happens", (n, self) -> effect(n, self, Exit.SUCCEEDED));
+    step(i, "sends, and the effect happens", (n, self) -> effect(n, self, Exit.SUCCEEDED));
     fault(
         i,
         "sends, and the effect happens",
         ", but the response is pending",
         (n, self) -> effect(n, self, Exit.PENDING));
     if (!has(Rule.EXIT_IS_CHECKED)) {
-      move(i, "sends, and returns that nothing was sent", (n, self) -> effect(n, self, Exit.RETRY));
+      step(i, "sends, and returns that nothing was sent", (n, self) -> effect(n, self, Exit.RETRY));
     }
-    move(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
+    step(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
     fault(
         i,
         "sends, and the effect happens",
@@ -199,9 +199,9 @@ final class Workers extends Steps {
     Actor a = s.actors[i];
     Exit exit = a.exit;
     if (a.hasReported && !holdsClaim(a)) {
-      move(i, "repeats its outcome, which changes nothing", (n, self) -> self.resetToIdle());
+      step(i, "repeats its outcome, which changes nothing", (n, self) -> self.resetToIdle());
     } else if (!isActiveEpoch(i) && !exit.isEvidence()) {
-      move(i, "cannot record its outcome after the rotation", (n, self) -> self.resetToIdle());
+      step(i, "cannot record its outcome after the rotation", (n, self) -> self.resetToIdle());
     } else if ((isActiveEpoch(i) && holdsClaim(a)) || a.unlockedRead != null) {
       transact(
           i,
@@ -214,8 +214,8 @@ final class Workers extends Steps {
             self.resetToIdle();
           },
           (n, self) -> self.unlockedRead = null);
-    } else if (!exit.isEvidence() || locks(i, Transaction.RECORD_OUTCOME)) {
-      move(i, exit.text + " after its claim has ended", this::reportLate);
+    } else if (!exit.isEvidence() || tryLock(i, Transaction.RECORD_OUTCOME)) {
+      step(i, exit.text + " after its claim has ended", this::reportLate);
     }
   }
 

@@ -19,16 +19,16 @@ final class World extends Steps {
   @Override
   void generate() {
     if (s.now.dispatch == Dispatch.LEASED && !s.now.leaseExpired) {
-      move(WORLD, "the lease expires", (n, self) -> n.now.leaseExpired = true);
+      step(WORLD, "the lease expires", (n, self) -> n.now.leaseExpired = true);
     }
     if (setup.has(Feature.DEADLINE) && s.now.work != Work.ABSENT && !s.now.deadlinePassed) {
-      move(WORLD, "the deadline passes", (n, self) -> n.now.deadlinePassed = true);
+      step(WORLD, "the deadline passes", (n, self) -> n.now.deadlinePassed = true);
     }
     if (setup.has(Feature.KEY_EXPIRY) && s.now.ambiguous && !s.now.windowPassed && !canSend()) {
-      move(WORLD, "the provider forgets the key", (n, self) -> n.now.windowPassed = true);
+      step(WORLD, "the provider forgets the key", (n, self) -> n.now.windowPassed = true);
     }
     if (s.now.beforeStartTime) {
-      move(
+      step(
           WORLD,
           "the start time arrives",
           (n, self) -> {
@@ -43,7 +43,7 @@ final class World extends Steps {
       if (a.step != Step.IDLE) {
         fault(i, "dies", "", (n, self) -> self.resetToIdle());
       } else if (a.epoch != s.now.epoch) {
-        move(i, "restarts in the new epoch", (n, self) -> self.epoch = n.now.epoch);
+        step(i, "restarts in the new epoch", (n, self) -> self.epoch = n.now.epoch);
       }
     }
     if (hasUnflushedState) {
@@ -108,7 +108,7 @@ final class World extends Steps {
     if (setup.has(Feature.LOSSLESS_FAILOVER)
         && s.now.dispatch != Dispatch.ABSENT
         && (!s.isRestored || s.now.epoch > 0)) {
-      move(
+      step(
           WORLD,
           "a failover loses nothing",
           (n, self) -> {
@@ -161,7 +161,7 @@ final class World extends Steps {
 
   /** Returns to an older state and discards earlier acknowledgments. */
   private void rewind(String description, Consumer<State> restorePoint) {
-    move(
+    step(
         WORLD,
         description,
         (n, self) -> {

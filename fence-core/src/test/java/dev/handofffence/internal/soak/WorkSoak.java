@@ -51,7 +51,7 @@ class WorkSoak {
         traffic.stop();
         report("Enqueue requests: " + commands.result());
         settle(context, fleet);
-        context.observations.atRest();
+        context.observations.markQuiescent();
         report("Jobs: " + summary(database) + ", effects " + context.provider.effects());
         report("History: " + events(database));
         List<Violation> violations =

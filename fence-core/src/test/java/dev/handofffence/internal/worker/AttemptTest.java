@@ -37,7 +37,7 @@ class AttemptTest {
   }
 
   private static Attempt attempt(Duration remainingLease) {
-    ContractRow terms =
+    ContractRow contractRow =
         new ContractRow(1, "notes", "1", "text", "text", ProviderSafety.IDEMPOTENT, LEASE);
     try (Store store = new Store()) {
       WorkExecutor<String, String> executor =
@@ -45,7 +45,7 @@ class AttemptTest {
               Store.definition(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
       return new Attempt(
           ClaimedWorkFixture.of(new Partition(1, 1, (short) 4), 1, remainingLease),
-          terms,
+          contractRow,
           Registration.of(executor),
           new Engine(
               ((WorkerBuilder) store.builder().register(executor)).context(),

@@ -36,7 +36,7 @@ final class Report {
   }
 
   double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
-    return middle(values(workload, library, metric));
+    return median(values(workload, library, metric));
   }
 
   String markdown() {
@@ -79,7 +79,7 @@ final class Report {
       table.append(
           format(
               "| %s | %.2f | %.2f-%.2f | %d |\n",
-              workload.title, middle(ratios), ratios[0], ratios[ratios.length - 1], ratios.length));
+              workload.title, median(ratios), ratios[0], ratios[ratios.length - 1], ratios.length));
     }
     return table.toString();
   }
@@ -116,7 +116,7 @@ final class Report {
         .toArray();
   }
 
-  private static double middle(double[] values) {
+  private static double median(double[] values) {
     double[] sorted = Arrays.stream(values).sorted().toArray();
     return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }

@@ -88,7 +88,7 @@ final class Shop {
   }
 
   void markPaid(Connection connection, int order) throws SQLException {
-    end(order); // Before the update, which includes its commit on only some libraries.
+    end(order); // Excludes the update, because only some libraries commit it here.
     execute(connection, "UPDATE orders SET paid = true WHERE id = ?", order);
   }
 

@@ -166,7 +166,7 @@ public final class CitusNode {
     }
   }
 
-  /** Runs a task that may block on its own thread. */
+  /** Runs a blocking task on a new thread. */
   public static CompletableFuture<Void> inBackground(Runnable task) {
     return CompletableFuture.runAsync(task, command -> new Thread(command).start());
   }

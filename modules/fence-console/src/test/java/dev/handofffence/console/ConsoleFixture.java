@@ -217,7 +217,7 @@ final class ConsoleFixture implements AutoCloseable {
   /** Moves all job timestamps into the past. */
   void advanceTime(Duration time) {
     String shift = " - interval '" + time.toSeconds() + " seconds'";
-    Map<String, List<String>> moments =
+    Map<String, List<String>> timestampColumns =
         Map.of(
             "work",
             List.of("enqueued_at", "finished_at"),
@@ -230,7 +230,7 @@ final class ConsoleFixture implements AutoCloseable {
             "work_event",
             List.of("recorded_at"));
     StringBuilder update = new StringBuilder("SET session_replication_role = replica;");
-    moments.forEach(
+    timestampColumns.forEach(
         (table, columns) ->
             update
                 .append(" UPDATE durable.")

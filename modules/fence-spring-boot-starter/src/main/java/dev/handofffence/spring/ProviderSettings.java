@@ -15,7 +15,7 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.boot.convert.DurationUnit;
 
 /**
- * The limits of a provider. An omitted value keeps the one that the code declares.
+ * The limits of a provider. Omitted values default to those declared in the code.
  *
  * @param limit Limit for all scopes together.
  * @param limitPerScope Limit for each scope.

@@ -17,7 +17,7 @@ sealed interface Fact {
   // Observed by the provider and the application; unaffected by crashes and restores
 
   /** An enqueue request was acknowledged with the given job id. */
-  record Enqueued(Instant at, UUID work, String command, Duration delay, @Nullable Instant deadline)
+  record Enqueued(Instant at, UUID work, String key, Duration delay, @Nullable Instant deadline)
       implements Fact {}
 
   /** A cancellation was acknowledged. */
@@ -26,9 +26,9 @@ sealed interface Fact {
   /**
    * An executor was invoked.
    *
-   * @param isPermitted whether another session could see a permit of this worker for this attempt
+   * @param hasPermit whether another session could see a permit of this worker for this attempt
    */
-  record Invocation(Instant at, UUID worker, int attempt, boolean isPermitted) implements Fact {
+  record Invocation(Instant at, UUID worker, int attempt, boolean hasPermit) implements Fact {
 
     /** Returns whether the other invocation has the same worker and attempt and is not later. */
     boolean isNotBefore(Invocation other) {
@@ -40,10 +40,11 @@ sealed interface Fact {
    * The provider applied an effect.
    *
    * @param key the request's idempotency key
-   * @param isAnswered whether the worker may have received the response
-   * @param begunAt when the calling executor started
+   * @param responseSent whether the worker may have received the response
+   * @param startedAt when the calling executor started
    */
-  record Effect(Instant at, UUID worker, int attempt, UUID key, boolean isAnswered, Instant begunAt)
+  record Effect(
+      Instant at, UUID worker, int attempt, UUID key, boolean responseSent, Instant startedAt)
       implements Fact {
 
     boolean isAllowedBy(Handoff handoff) {
@@ -52,7 +53,7 @@ sealed interface Fact {
   }
 
   /** An operator wrongly resolved the job as not applied. */
-  record Mistake(Instant at) implements Fact {}
+  record WrongResolution(Instant at) implements Fact {}
 
   /** The application keeps no ledger, so its handoffs, effects and callbacks are unknown. */
   record NoLedger(Instant at) implements Fact {}
@@ -61,10 +62,10 @@ sealed interface Fact {
   record Reconciliation(Instant at) implements Fact {}
 
   /** The store was restored to an earlier state. */
-  record Restored(Instant at, Instant stateOf) implements Fact {}
+  record Restored(Instant at, Instant backupTime) implements Fact {}
 
   /** Healthy workers and operators have had enough time to finish every job. */
-  record AtRest(Instant at) implements Fact {}
+  record Quiescent(Instant at) implements Fact {}
 
   // Read from the application's ledger
 
@@ -131,23 +132,23 @@ sealed interface Fact {
       return state.equals(expected);
     }
 
-    boolean isOf(UUID owner, int number) {
+    boolean belongsTo(UUID owner, int number) {
       return owner.equals(worker) && attempt == number;
     }
 
-    boolean isOf(Dispatch row) {
+    boolean belongsTo(Dispatch row) {
       return generation == row.generation
           && row.state.equals("leased")
           && row.lease != null
           && Objects.equals(row.lease.worker, worker);
     }
 
-    boolean isSettledBefore(Instant moment) {
-      return settledAt != null && settledAt.isBefore(moment);
+    boolean isSettledBefore(Instant time) {
+      return settledAt != null && settledAt.isBefore(time);
     }
 
-    boolean isSettledAfter(Instant moment) {
-      return settledAt != null && settledAt.isAfter(moment);
+    boolean isSettledAfter(Instant time) {
+      return settledAt != null && settledAt.isAfter(time);
     }
   }
 
@@ -167,8 +168,8 @@ sealed interface Fact {
    * @param generation the claim that it concerns, or 0 if that is unknown
    */
   record Evidence(Instant at, String kind, int generation) implements Fact {
-    boolean is(String wanted) {
-      return kind.equals(wanted);
+    boolean is(String expected) {
+      return kind.equals(expected);
     }
   }
 
@@ -194,8 +195,8 @@ sealed interface Fact {
    */
   record Usage(Instant at, String limit, boolean isPerScope, int used, int allowed)
       implements Fact {
-    boolean exceeds(String wanted) {
-      return limit.equals(wanted) && used > allowed;
+    boolean exceeds(String expected) {
+      return limit.equals(expected) && used > allowed;
     }
   }
 
@@ -204,19 +205,20 @@ sealed interface Fact {
    *
    * @param copies the number of jobs for this planned time
    * @param next the schedule's next planned time
-   * @param accountedUntil the next time that follows from the number of enqueued and skipped runs
+   * @param expectedNext the next planned time, calculated from the number of enqueued and skipped
+   *     runs
    */
-  record Run(Instant at, Instant planned, int copies, Instant next, Instant accountedUntil)
+  record Run(Instant at, Instant planned, int copies, Instant next, Instant expectedNext)
       implements Fact {}
 
   /** An attempt reported a pending outcome. */
   record Pending(Instant at) implements Fact {}
 
   /** The scope of the job was disabled. */
-  record Disabled(Instant at) implements Fact {}
+  record ScopeDisabled(Instant at) implements Fact {}
 
   /** An epoch was activated. */
-  record Activated(Instant at, int epoch) implements Fact {}
+  record EpochActivated(Instant at, int epoch) implements Fact {}
 
   // Components
 
@@ -239,7 +241,8 @@ sealed interface Fact {
   /**
    * A {@code contract} row.
    *
-   * @param plan the retry schedule as offsets from the enqueue time; empty if there is none
+   * @param retrySchedule the retry schedule as offsets from the enqueue time; empty if there is
+   *     none
    * @param notifiesOnCompletion whether completion callbacks are enabled
    */
   record Contract(
@@ -249,7 +252,7 @@ sealed interface Fact {
       Duration retryMaximum,
       double jitter,
       @Nullable Duration idempotencyWindow,
-      List<Duration> plan,
+      List<Duration> retrySchedule,
       Duration lease,
       Duration attemptTimeout,
       boolean notifiesOnCompletion) {

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * Finds forbidden effects and jobs that can no longer finish.
  *
  * <p>Each {@link Rule} compares the provider's records, the application's ledger and the store for
- * one job at a time. Provider limits and the timing of schedules must not have changed or been
- * overridden.
+ * one job at a time. The rules assume that provider limits and schedule times stay constant during
+ * the test.
  */
 public final class HistoryChecker {
 
   private final Map<UUID, List<Fact>> jobs = new HashMap<>();
-  private final List<Fact> everywhere = new ArrayList<>();
+  private final List<Fact> storeFacts = new ArrayList<>();
 
   private HistoryChecker() {}
 
@@ -73,7 +73,7 @@ public final class HistoryChecker {
   }
 
   private void add(@Nullable UUID work, Fact fact) {
-    (work == null ? everywhere : jobs.computeIfAbsent(work, any -> new ArrayList<>())).add(fact);
+    (work == null ? storeFacts : jobs.computeIfAbsent(work, any -> new ArrayList<>())).add(fact);
   }
 
   private List<Violation> violations() {
@@ -83,7 +83,7 @@ public final class HistoryChecker {
             work ->
                 new WorkHistory(
                     work.getKey(),
-                    Stream.concat(work.getValue().stream(), everywhere.stream()).toList()))
+                    Stream.concat(work.getValue().stream(), storeFacts.stream()).toList()))
         .flatMap(HistoryChecker::violations)
         .toList();
   }
@@ -98,7 +98,7 @@ public final class HistoryChecker {
         .toList()
         .forEach(
             observed -> {
-              Enqueued earlier = first.putIfAbsent(observed.command(), observed);
+              Enqueued earlier = first.putIfAbsent(observed.key(), observed);
               if (earlier != null && !earlier.work().equals(observed.work())) {
                 add(observed.work(), earlier);
               }
@@ -107,13 +107,13 @@ public final class HistoryChecker {
 
   static Stream<Violation> violations(WorkHistory work) {
     return Arrays.stream(Rule.values())
-        .filter(rule -> !rule.breaches(work).isEmpty())
+        .filter(rule -> !rule.violations(work).isEmpty())
         .map(
             rule ->
                 new Violation(
                     rule,
                     work.id(),
-                    rule.breaches(work).stream().map(Fact::toString).toList(),
+                    rule.violations(work).stream().map(Fact::toString).toList(),
                     work.timeline()));
   }
 }

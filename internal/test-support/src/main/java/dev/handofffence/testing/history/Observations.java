@@ -1,10 +1,10 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.AtRest;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.Invocation;
+import dev.handofffence.testing.history.Fact.Quiescent;
 import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Restored;
 import java.time.Duration;
@@ -26,19 +26,19 @@ public final class Observations {
 
   private final Queue<Entry> entries = new ConcurrentLinkedQueue<>();
 
-  /** Creates an empty record. */
+  /** Creates an instance with no observations. */
   public Observations() {}
 
   /**
    * Records an acknowledged enqueue request.
    *
-   * @param command the job's identity
+   * @param key the job's identity
    * @param work the returned job id
    * @param delay the requested delay
    * @param deadline the requested deadline
    */
-  public void enqueued(String command, UUID work, Duration delay, @Nullable Instant deadline) {
-    write(work, now -> new Enqueued(now, work, command, delay, deadline));
+  public void enqueued(String key, UUID work, Duration delay, @Nullable Instant deadline) {
+    write(work, now -> new Enqueued(now, work, key, delay, deadline));
   }
 
   /**
@@ -56,11 +56,11 @@ public final class Observations {
    * @param work the job id
    * @param worker the worker that runs it
    * @param attempt the number of the attempt
-   * @param isPermitted whether another session can see a permit of this worker for this attempt
+   * @param hasPermit whether another session can see a permit of this worker for this attempt
    * @return the time of the observation
    */
-  public Instant invoked(UUID work, UUID worker, int attempt, boolean isPermitted) {
-    return write(work, now -> new Invocation(now, worker, attempt, isPermitted));
+  public Instant invoked(UUID work, UUID worker, int attempt, boolean hasPermit) {
+    return write(work, now -> new Invocation(now, worker, attempt, hasPermit));
   }
 
   /**
@@ -70,12 +70,12 @@ public final class Observations {
    * @param worker the worker id
    * @param attempt the attempt number
    * @param key the request's idempotency key
-   * @param isAnswered whether the executor may receive the response
-   * @param begunAt when the executor started
+   * @param responseSent whether the executor may receive the response
+   * @param startedAt when the executor started
    */
   public void effect(
-      UUID work, UUID worker, int attempt, UUID key, boolean isAnswered, Instant begunAt) {
-    write(work, now -> new Effect(now, worker, attempt, key, isAnswered, begunAt));
+      UUID work, UUID worker, int attempt, UUID key, boolean responseSent, Instant startedAt) {
+    write(work, now -> new Effect(now, worker, attempt, key, responseSent, startedAt));
   }
 
   /**
@@ -93,21 +93,21 @@ public final class Observations {
    * @param work the job ID
    */
   public void wronglyResolved(UUID work) {
-    write(work, Fact.Mistake::new);
+    write(work, Fact.WrongResolution::new);
   }
 
   /**
    * Records a restore.
    *
-   * @param stateOf the time of the backup
+   * @param backupTime the time of the backup
    */
-  public void restored(Instant stateOf) {
-    write(null, now -> new Restored(now, stateOf));
+  public void restored(Instant backupTime) {
+    write(null, now -> new Restored(now, backupTime));
   }
 
-  /** Healthy workers and operators have had enough time to finish every job. */
-  public void atRest() {
-    write(null, AtRest::new);
+  /** Records that healthy workers and operators have had enough time to finish every job. */
+  public void markQuiescent() {
+    write(null, Quiescent::new);
   }
 
   private Instant write(@Nullable UUID work, Function<Instant, Fact> fact) {

@@ -1,9 +1,7 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.AtRest;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Completion;
-import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
@@ -12,16 +10,18 @@ import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.HandoffRecord;
 import dev.handofffence.testing.history.Fact.Invocation;
-import dev.handofffence.testing.history.Fact.Mistake;
 import dev.handofffence.testing.history.Fact.NoLedger;
 import dev.handofffence.testing.history.Fact.Paused;
 import dev.handofffence.testing.history.Fact.Permit;
+import dev.handofffence.testing.history.Fact.Quiescent;
 import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Recovered;
 import dev.handofffence.testing.history.Fact.Run;
+import dev.handofffence.testing.history.Fact.ScopeDisabled;
 import dev.handofffence.testing.history.Fact.Usage;
 import dev.handofffence.testing.history.Fact.Work;
-import dev.handofffence.testing.history.WorkHistory.Succession;
+import dev.handofffence.testing.history.Fact.WrongResolution;
+import dev.handofffence.testing.history.WorkHistory.ConsecutiveClaims;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -39,14 +39,14 @@ public enum Rule {
   /** An orphaned dispatch row has no payload or contract and never finishes. */
   DISPATCH_ROW_HAS_A_JOB("A job has a scope, a contract, a key, a payload and a state.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.has(Work.class) ? Stream.empty() : work.all(Dispatch.class);
     }
   },
 
   PROVIDER_KEY_NEVER_CHANGES("It never changes.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class)
           .filter(
               effect ->
@@ -56,7 +56,7 @@ public enum Rule {
 
   FINISHED_JOB_HAS_NO_DISPATCH_ROW("It exists until the job finishes.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.has(Finished.class) ? work.all(Dispatch.class) : Stream.empty();
     }
   },
@@ -66,7 +66,7 @@ public enum Rule {
    */
   UNRESOLVED_PERMIT_IS_AMBIGUOUS("A job is ambiguous if it has an `unresolved` permit") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.permits("unresolved")
           .filter(permit -> work.all(Dispatch.class).anyMatch(row -> !row.isAmbiguous()));
     }
@@ -76,7 +76,7 @@ public enum Rule {
 
   AMBIGUOUS_JOB_NEVER_FAILS("An ambiguous job never finishes as `failed` or `canceled`.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
               work.all(Permit.class).filter(permit -> !permit.is("no_effect")),
               work.all(Effect.class).filter(effect -> !work.isRetryLostInRestore(effect)))
@@ -87,7 +87,7 @@ public enum Rule {
   /** A job with no dispatch row, final state or applied permit is lost. */
   SUCCESS_HAS_ONE_APPLIED_PERMIT("A succeeded job has exactly one `applied` permit.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean hasSucceeded = !work.has(Dispatch.class) && !work.has(Finished.class);
       return work.all(Work.class)
           .filter(row -> !row.isPurged())
@@ -98,8 +98,8 @@ public enum Rule {
   /** Detects unrecovered leases, unclaimed due jobs and unresolvable jobs. */
   EVERY_JOB_FINISHES("while it has a dispatch row, and then `succeeded`, `failed` or `canceled`") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Dispatch.class).filter(row -> work.has(AtRest.class));
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.all(Dispatch.class).filter(row -> work.has(Quiescent.class));
     }
   },
 
@@ -108,14 +108,16 @@ public enum Rule {
   /** Runtimes hold the epoch's lock until they commit, so a rotation waits for them. */
   OLD_EPOCH_NEVER_COMMITS("No transaction of the old epoch commits after the rotation") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
-          work.all(Permit.class).filter(permit -> work.isOver(permit.epoch(), permit.at())),
+          work.all(Permit.class)
+              .filter(permit -> work.isEpochSuperseded(permit.epoch(), permit.at())),
           work.all(Handoff.class)
               .filter(
                   handoff ->
                       work.permits(handoff.worker(), handoff.attempt(), handoff.at())
-                          .anyMatch(permit -> work.isOver(permit.epoch(), handoff.at()))));
+                          .anyMatch(
+                              permit -> work.isEpochSuperseded(permit.epoch(), handoff.at()))));
     }
   },
 
@@ -123,7 +125,7 @@ public enum Rule {
   HANDOFF_HOLDS_ITS_CLAIM(
       "locks the dispatch row `FOR UPDATE`, so it either waits for an open handoff or skips the job") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Handoff.class)
           .filter(
               handoff ->
@@ -134,13 +136,13 @@ public enum Rule {
 
   ACKNOWLEDGED_WRITE_IS_DURABLE("An operation is flushed to disk before it is acknowledged.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
               work.enqueueResults().filter(observed -> !work.has(Work.class)),
               work.all(Canceled.class)
                   .filter(observed -> work.all(Finished.class).noneMatch(Finished::isCanceled))
-                  .filter(observed -> !work.isDecided(observed.at(), Instant.MAX)))
-          .filter(observed -> !work.isLost(observed.at(), observed.at()));
+                  .filter(observed -> !work.hasCommandBetween(observed.at(), Instant.MAX)))
+          .filter(observed -> !work.mayBeLostInRestore(observed.at(), observed.at()));
     }
   },
 
@@ -149,18 +151,18 @@ public enum Rule {
   /** Detects requests with the same identity that returned different job ids. */
   KEY_IDENTIFIES_ONE_JOB("A job is identified by its scope, contract name and key.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Enqueued.class)
           .filter(observed -> !observed.work().equals(work.id()))
-          .filter(observed -> !work.isLost(observed.at(), observed.at()));
+          .filter(observed -> !work.mayBeLostInRestore(observed.at(), observed.at()));
     }
   },
 
   DISABLED_SCOPE_IS_INACTIVE(
       "In a disabled scope, no job is enqueued, no attempt starts and no handoff commits.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Disabled.class)
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.all(ScopeDisabled.class)
           .flatMap(
               disabled ->
                   Stream.of(
@@ -174,55 +176,55 @@ public enum Rule {
 
   CLAIMED_ONLY_WHEN_DUE("is due, and has passed neither its deadline nor its idempotency window") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
           .filter(permit -> permit.worker() != null)
           .filter(
               permit ->
                   work.isPastDeadline(permit.at())
-                      || (permit.at().isBefore(work.firstDue(permit.attempt()))
-                          && !work.isDecided(Instant.MIN, permit.at())));
+                      || (permit.at().isBefore(work.earliestDueTime(permit.attempt()))
+                          && !work.hasCommandBetween(Instant.MIN, permit.at())));
     }
   },
 
   /** Detects a claim that began before the previous claim ended. */
   CLAIMS_DO_NOT_OVERLAP("The lease generation increases with each claim and never decreases.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.successions()
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.consecutiveClaims()
           .filter(
               pair ->
                   pair.next().at().isBefore(pair.first().at())
                       || pair.first().is("admitted")
                       || (pair.first().is("unresolved")
                           && pair.first().isSettledAfter(pair.next().at())))
-          .map(Succession::next);
+          .map(ConsecutiveClaims::next);
     }
   },
 
   /** Detects an {@code admitted} permit without a lease, or a lease without a permit. */
   CLAIM_AND_PERMIT_ARE_ATOMIC("A worker writes the claim and its permit in one commit.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
           work.permits("admitted")
-              .filter(permit -> work.dispatch("leased").noneMatch(permit::isOf)),
+              .filter(permit -> work.dispatch("leased").noneMatch(permit::belongsTo)),
           work.dispatch("leased")
               .filter(row -> row.lease() == null || row.lease().isHeld())
-              .filter(row -> work.permits("admitted").noneMatch(permit -> permit.isOf(row))));
+              .filter(row -> work.permits("admitted").noneMatch(permit -> permit.belongsTo(row))));
     }
   },
 
   NO_PERMIT_NO_EFFECT("The executor runs only after the commit of its permit is confirmed.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return Stream.concat(
-          work.all(Invocation.class).filter(invocation -> !invocation.isPermitted()),
+          work.all(Invocation.class).filter(invocation -> !invocation.hasPermit()),
           work.all(Effect.class)
-              .filter(effect -> !work.isLost(effect.begunAt(), effect.at()))
+              .filter(effect -> !work.mayBeLostInRestore(effect.startedAt(), effect.at()))
               .filter(
                   effect ->
-                      work.permits(effect.worker(), effect.attempt(), effect.begunAt())
+                      work.permits(effect.worker(), effect.attempt(), effect.startedAt())
                           .findAny()
                           .isEmpty()));
     }
@@ -230,9 +232,9 @@ public enum Rule {
 
   ONE_INVOCATION_PER_PERMIT("A permit admits one invocation.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Invocation.class)
-          .filter(last -> !work.isLost(last.at(), last.at()))
+          .filter(last -> !work.mayBeLostInRestore(last.at(), last.at()))
           .filter(
               last ->
                   work.all(Invocation.class).filter(last::isNotBefore).count()
@@ -243,19 +245,19 @@ public enum Rule {
   /** Detects an effect of an attempt whose permit was settled as {@code no_effect}. */
   NO_EFFECT_MEANS_NONE("Releasing a claim settles its permit as `no_effect`") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class)
-          .filter(effect -> !work.isLost(effect.begunAt(), effect.at()))
+          .filter(effect -> !work.mayBeLostInRestore(effect.startedAt(), effect.at()))
           .filter(
               effect ->
-                  work.permits(effect.worker(), effect.attempt(), effect.begunAt())
+                  work.permits(effect.worker(), effect.attempt(), effect.startedAt())
                       .allMatch(permit -> permit.is("no_effect")));
     }
   },
 
   LEASE_IS_BOUNDED("A lease never extends beyond the attempt timeout or the deadline.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.dispatch("leased")
           .filter(
               row ->
@@ -271,7 +273,7 @@ public enum Rule {
   SUCCESS_MATCHES_ITS_CLAIM(
       "Recording an outcome requires the exact claim, checked on the locked row.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.permits("applied")
           .filter(permit -> !work.has(NoLedger.class))
           .filter(
@@ -280,15 +282,15 @@ public enum Rule {
                       .filter(effect -> permit.isSettledAfter(effect.at()))
                       .noneMatch(
                           effect ->
-                              (effect.isAnswered()
-                                      && permit.isOf(effect.worker(), effect.attempt()))
-                                  || work.isDecided(permit.at(), Instant.MAX)));
+                              (effect.responseSent()
+                                      && permit.belongsTo(effect.worker(), effect.attempt()))
+                                  || work.hasCommandBetween(permit.at(), Instant.MAX)));
     }
   },
 
   SUCCESS_IS_NEVER_DISCARDED("A reported success finishes the job or is recorded as a conflict.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean isHandled =
           List.of("succeeded", "leased").contains(work.state()) || work.hasEvent("conflict");
       return work.evidence("applied").filter(success -> !isHandled);
@@ -297,20 +299,20 @@ public enum Rule {
 
   PENDING_JOB_IS_NOT_RESENT("A timeout never fails or resends the job.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Fact.Pending.class)
           .flatMap(
               pending ->
                   work.all(Permit.class)
                       .filter(permit -> permit.at().isAfter(pending.at()))
-                      .filter(permit -> !work.isDecided(pending.at(), permit.at())));
+                      .filter(permit -> !work.hasCommandBetween(pending.at(), permit.at())));
     }
   },
 
   /** Detects duplicate, wrong, premature and missing completion callbacks. */
   COMPLETION_CALLBACK_RUNS_ONCE("deletes the event and runs the callback in one transaction") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
       return Stream.concat(
           observed.stream().filter(end -> observed.size() > 1 || !end.state().equals(work.state())),
@@ -319,15 +321,16 @@ public enum Rule {
                   row ->
                       row.contract().notifiesOnCompletion()
                           && observed.isEmpty()
-                          && work.has(AtRest.class)));
+                          && work.has(Quiescent.class)));
     }
   },
 
   START_TIME_IS_KEPT("No attempt starts before the start time.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
-          .filter(permit -> permit.worker() != null && permit.at().isBefore(work.firstDue(1)))
+          .filter(
+              permit -> permit.worker() != null && permit.at().isBefore(work.earliestDueTime(1)))
           .filter(permit -> !work.isStartMovedBefore(permit.at()));
     }
   },
@@ -335,7 +338,7 @@ public enum Rule {
   /** Detects both an overlooked handoff and needless ambiguity. */
   RECOVERY_FOLLOWS_THE_HANDOFF_RECORD("A lost claim without a handoff record had no effect.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Recovered.class)
           .filter(
               lost ->
@@ -348,7 +351,7 @@ public enum Rule {
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "a job that is enqueued during the following replay period starts as ambiguous") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Work.class)
           .filter(row -> !row.isPurged() && !row.contract().safety().equals("manual_resolution"))
           .filter(row -> work.enqueueResults().anyMatch(request -> request.delay().isZero()))
@@ -359,7 +362,7 @@ public enum Rule {
   PAUSED_JOB_IS_NOT_CLAIMED(
       "No permit is therefore granted for a paused provider, contract or scope") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
           .filter(permit -> permit.worker() != null)
           .filter(
@@ -369,14 +372,14 @@ public enum Rule {
 
   CONCURRENCY_IS_LIMITED("At most N jobs of the active epoch are then `leased`") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Usage.class).filter(usage -> usage.exceeds("concurrency"));
     }
   },
 
   RATE_IS_LIMITED("No interval of that length then contains more than N permits.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Usage.class).filter(usage -> usage.exceeds("rate"));
     }
   },
@@ -384,14 +387,14 @@ public enum Rule {
   /** Detects a run that was early, repeated, or neither enqueued nor counted as skipped. */
   SCHEDULE_FIRES_EACH_RUN_ONCE("It enqueues or skips the due runs and advances the schedule.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Run.class)
           .filter(
               run ->
                   run.at().isBefore(run.planned())
                       || run.copies() > 1
                       || !run.planned().isBefore(run.next())
-                      || run.accountedUntil().isBefore(run.next()));
+                      || run.expectedNext().isBefore(run.next()));
     }
   },
 
@@ -400,35 +403,35 @@ public enum Rule {
   AMBIGUOUS_EFFECT_IS_NOT_REPEATED(
       "Suspended as `reconciliation_required` until the reconciler or an operator resolves it") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.successions()
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.consecutiveClaims()
           .filter(pair -> !work.isRepeatable() && !pair.first().is("no_effect"))
-          .filter(pair -> !work.has(Mistake.class))
-          .map(Succession::next);
+          .filter(pair -> !work.has(WrongResolution.class))
+          .map(ConsecutiveClaims::next);
     }
   },
 
   REPEAT_FITS_THE_WINDOW(
       "An ambiguous job is repeated only if the whole attempt fits into its idempotency window.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Permit.class)
           .filter(permit -> permit.worker() != null)
-          .filter(work::missesWindow);
+          .filter(work::exceedsIdempotencyWindow);
     }
   },
 
   NO_SECOND_EFFECT(
       "The evidence must show that the effect has not happened and can no longer happen.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class).skip(1).filter(second -> !work.isRepeatable());
     }
   },
 
   ATTEMPTS_ARE_LIMITED("At least one attempt remains.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.contract()
           .flatMap(
               contract ->
@@ -440,13 +443,13 @@ public enum Rule {
   /** Commands skip the delay, and a late outcome overwrites the original settlement time. */
   RETRY_WAITS("The retry delay after attempt n is min(maxDelay, initialDelay × 2^(n-1)).") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.successions()
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.consecutiveClaims()
           .filter(pair -> pair.next().attempt() > pair.first().attempt())
-          .filter(pair -> work.isTooSoon(pair))
-          .filter(pair -> !work.isDecided(pair.first().at(), pair.next().at()))
+          .filter(pair -> work.isPremature(pair))
+          .filter(pair -> !work.hasCommandBetween(pair.first().at(), pair.next().at()))
           .filter(pair -> !work.isReportedLate(pair.first()))
-          .map(Succession::next);
+          .map(ConsecutiveClaims::next);
     }
   },
 
@@ -455,16 +458,16 @@ public enum Rule {
   /** Detects an effect whose handoff is not in the ledger. */
   SENT_AFTER_THE_COMMIT("A handoff counts only after its commit is verified.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class)
-          .filter(effect -> !work.isLost(effect.begunAt(), effect.at()))
+          .filter(effect -> !work.mayBeLostInRestore(effect.startedAt(), effect.at()))
           .filter(effect -> work.all(Handoff.class).noneMatch(effect::isAllowedBy));
     }
   },
 
   HANDOFF_IS_RECORDED("It commits or rolls back with the callback's writes.") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean isComplete =
           work.has(NoLedger.class)
               || work.all(Work.class).anyMatch(Work::isPurged)
@@ -479,7 +482,7 @@ public enum Rule {
 
   EVIDENCE_REFUSES_HANDOFFS("If the job is leased, further handoffs are refused (DUR140)") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(HandoffRecord.class)
           .filter(
               handoff ->
@@ -490,7 +493,7 @@ public enum Rule {
 
   EVIDENCE_KEEPS_AMBIGUITY("Jobs with evidence of an accepted request") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.validEvidence(Instant.MAX)
           .filter(evidence -> work.all(Dispatch.class).anyMatch(row -> !row.isAmbiguous()));
     }
@@ -498,21 +501,24 @@ public enum Rule {
 
   CONTRADICTION_IS_A_CONFLICT("An outcome is a conflict if it reports") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Evidence.class)
-          .filter(evidence -> work.isContradicted(evidence) && !work.hasEvent("conflict"));
+          .filter(evidence -> work.isConflict(evidence) && !work.hasEvent("conflict"));
     }
   },
 
-  /** A false alarm. Assumes that the provider honors the contract's safety. */
+  /**
+   * Detects a conflict that was reported without a cause. Assumes that the provider honors the
+   * contract's safety.
+   */
   CONFLICT_HAS_A_CAUSE("an applied or pending operation for a failed or canceled job") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
+    Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean hasCause =
           work.has(NoLedger.class)
-              || work.has(Mistake.class)
+              || work.has(WrongResolution.class)
               || work.all(Evidence.class)
-                  .anyMatch(evidence -> evidence.is("rejected") || work.isContradicted(evidence));
+                  .anyMatch(evidence -> evidence.is("rejected") || work.isConflict(evidence));
       return work.events("conflict").filter(conflict -> !hasCause);
     }
   },
@@ -520,8 +526,8 @@ public enum Rule {
   RECONCILER_WAITS(
       "only after the retry delay plus one lease duration, and never for `MANUAL_RESOLUTION`") {
     @Override
-    Stream<? extends Fact> breaking(WorkHistory work) {
-      return work.all(Reconciliation.class).filter(work::isTooSoon);
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.all(Reconciliation.class).filter(work::isPremature);
     }
   };
 
@@ -537,9 +543,9 @@ public enum Rule {
   }
 
   /** Returns the facts that violate the rule. */
-  List<Fact> breaches(WorkHistory work) {
-    return breaking(work).<Fact>map(fact -> fact).toList();
+  List<Fact> violations(WorkHistory work) {
+    return findViolations(work).<Fact>map(fact -> fact).toList();
   }
 
-  abstract Stream<? extends Fact> breaking(WorkHistory work);
+  abstract Stream<? extends Fact> findViolations(WorkHistory work);
 }

@@ -1,15 +1,15 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Contract;
-import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
+import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Lease;
 import dev.handofffence.testing.history.Fact.Permit;
+import dev.handofffence.testing.history.Fact.ScopeDisabled;
 import dev.handofffence.testing.history.Fact.Work;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -166,7 +166,7 @@ final class StoreReader {
   }
 
   private void epoch(ResultSet row) throws SQLException {
-    facts.accept(null, new Activated(time(row, "activated_at"), row.getInt("epoch_no")));
+    facts.accept(null, new EpochActivated(time(row, "activated_at"), row.getInt("epoch_no")));
   }
 
   private static Contract contract(ResultSet row) throws SQLException {
@@ -179,13 +179,13 @@ final class StoreReader {
         row.getObject("idempotency_window") == null
             ? null
             : micros(row.getLong("idempotency_window")),
-        plan(row),
+        retrySchedule(row),
         micros(row.getLong("lease_duration")),
         micros(row.getLong("attempt_timeout")),
         row.getBoolean("notify_on_completion"));
   }
 
-  private static List<Duration> plan(ResultSet row) throws SQLException {
+  private static List<Duration> retrySchedule(ResultSet row) throws SQLException {
     var offsets = row.getArray("attempt_offsets");
     return offsets == null
         ? List.of()
@@ -204,7 +204,7 @@ final class StoreReader {
     }
     Instant disabledAt = timeOrNull(row, "disabled_at");
     if (disabledAt != null) {
-      add(row, new Disabled(disabledAt));
+      add(row, new ScopeDisabled(disabledAt));
     }
   }
 

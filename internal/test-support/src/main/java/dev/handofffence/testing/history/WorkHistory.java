@@ -1,10 +1,10 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.testing.history.Fact.Evidence;
 import dev.handofffence.testing.history.Fact.Finished;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 record WorkHistory(UUID id, List<Fact> facts) {
 
   /** Two consecutive claims. */
-  record Succession(Permit first, Permit next) {}
+  record ConsecutiveClaims(Permit first, Permit next) {}
 
   <F extends Fact> Stream<F> all(Class<F> kind) {
     return facts.stream().filter(kind::isInstance).map(kind::cast);
@@ -44,16 +44,16 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Returns the permits that could have authorized this attempt at the given time. */
-  Stream<Permit> permits(UUID worker, int attempt, Instant moment) {
+  Stream<Permit> permits(UUID worker, int attempt, Instant time) {
     return all(Permit.class)
-        .filter(permit -> permit.isOf(worker, attempt) && !permit.at().isAfter(moment));
+        .filter(permit -> permit.belongsTo(worker, attempt) && !permit.at().isAfter(time));
   }
 
-  Stream<Succession> successions() {
+  Stream<ConsecutiveClaims> consecutiveClaims() {
     List<Permit> permits =
         all(Permit.class).sorted(Comparator.comparing(Permit::generation)).toList();
     return IntStream.range(1, permits.size())
-        .mapToObj(i -> new Succession(permits.get(i - 1), permits.get(i)));
+        .mapToObj(i -> new ConsecutiveClaims(permits.get(i - 1), permits.get(i)));
   }
 
   /** Returns the enqueue results with this job's id. */
@@ -77,7 +77,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /** Returns the completion callbacks since the last operator command. */
   List<Fact.Completion> lastCompletions() {
     return all(Fact.Completion.class)
-        .filter(observed -> !isDecided(observed.at(), Instant.MAX))
+        .filter(observed -> !hasCommandBetween(observed.at(), Instant.MAX))
         .toList();
   }
 
@@ -94,7 +94,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Returns the earlier successes, and the pending operations that nothing has ruled out. */
-  Stream<Evidence> validEvidence(Instant moment) {
+  Stream<Evidence> validEvidence(Instant time) {
     return Stream.concat(
             evidence("applied"),
             evidence("pending")
@@ -103,12 +103,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
                     pending ->
                         events("resolve", "reconcile", "failed")
                             .map(Event::at)
-                            .noneMatch(at -> at.isAfter(pending.at()) && at.isBefore(moment))))
-        .filter(evidence -> evidence.at().isBefore(moment));
+                            .noneMatch(at -> at.isAfter(pending.at()) && at.isBefore(time))))
+        .filter(evidence -> evidence.at().isBefore(time));
   }
 
   /** Returns whether the evidence reports a second effect or one that had been ruled out. */
-  boolean isContradicted(Evidence evidence) {
+  boolean isConflict(Evidence evidence) {
     if (evidence.is("rejected") || (evidence.is("pending") && has(Fact.Rejected.class))) {
       return false;
     }
@@ -121,7 +121,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
                             && next.at().isBefore(evidence.at()));
     return all(Finished.class).anyMatch(end -> end.at().isBefore(evidence.at()))
         || (!isRepeatable()
-            && (wasClaimedAgain || all(Effect.class).filter(Effect::isAnswered).count() > 1));
+            && (wasClaimedAgain || all(Effect.class).filter(Effect::responseSent).count() > 1));
   }
 
   boolean mayHaveSent(Recovered lost) {
@@ -134,7 +134,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   boolean mayHaveBeenAmbiguous(Recovered lost) {
     Instant from = isRepeatable() ? Instant.MIN : lost.claimedAt();
     return Stream.of(
-            all(Activated.class).filter(activated -> activated.epoch() > 1),
+            all(EpochActivated.class).filter(activated -> activated.epoch() > 1),
             all(Fact.Failover.class),
             events("failover"),
             all(Evidence.class),
@@ -144,20 +144,20 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Considers only the first hour, which is the minimum for every contract. */
-  boolean isInReplayPeriod(Instant moment) {
+  boolean isInReplayPeriod(Instant time) {
     return all(Fact.Failover.class)
         .anyMatch(
             failover ->
-                failover.at().isBefore(moment)
-                    && moment.isBefore(failover.at().plus(Duration.ofHours(1))));
+                failover.at().isBefore(time)
+                    && time.isBefore(failover.at().plus(Duration.ofHours(1))));
   }
 
   /** Returns whether the job was rescheduled, or retried while it was ready. */
-  boolean isStartMovedBefore(Instant moment) {
+  boolean isStartMovedBefore(Instant time) {
     boolean isReady = true;
     for (Event event : all(Event.class).sorted(Comparator.comparing(Event::at)).toList()) {
       if (event.event().equals("reschedule") || (event.event().equals("retry") && isReady)) {
-        return event.at().isBefore(moment);
+        return event.at().isBefore(time);
       }
       isReady = "ready".equals(event.code());
     }
@@ -169,15 +169,15 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Uses the requested deadline too, because the store drops it when the job finishes. */
-  boolean isPastDeadline(Instant moment) {
+  boolean isPastDeadline(Instant time) {
     return Stream.concat(
             all(Dispatch.class).map(Dispatch::deadline), enqueueResults().map(Enqueued::deadline))
         .flatMap(Stream::ofNullable)
-        .anyMatch(deadline -> !moment.isBefore(deadline));
+        .anyMatch(deadline -> !time.isBefore(deadline));
   }
 
   /** Returns whether the attempt could outlast the window of an earlier unresolved attempt. */
-  boolean missesWindow(Permit repeat) {
+  boolean exceedsIdempotencyWindow(Permit repeat) {
     return contract()
         .filter(contract -> contract.idempotencyWindow() != null)
         .map(
@@ -187,29 +187,29 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Returns the earliest due time allowed by the request and the retry schedule. */
-  Instant firstDue(int attempt) {
+  Instant earliestDueTime(int attempt) {
     return all(Work.class)
-        .map(row -> row.at().plus(delay(row.contract().plan(), attempt)))
+        .map(row -> row.at().plus(delay(row.contract().retrySchedule(), attempt)))
         .findFirst()
         .orElse(Instant.MIN);
   }
 
-  private Duration delay(List<Duration> plan, int attempt) {
-    return plan.isEmpty()
+  private Duration delay(List<Duration> retrySchedule, int attempt) {
+    return retrySchedule.isEmpty()
         ? enqueueResults().map(Enqueued::delay).findFirst().orElse(Duration.ZERO)
-        : plan.get(Math.min(attempt, plan.size()) - 1);
+        : retrySchedule.get(Math.min(attempt, retrySchedule.size()) - 1);
   }
 
   /** Returns whether the epoch had been replaced by the given time. */
-  boolean isOver(int epoch, Instant moment) {
-    return all(Activated.class)
-        .anyMatch(next -> next.epoch() > epoch && !moment.isBefore(next.at()));
+  boolean isEpochSuperseded(int epoch, Instant time) {
+    return all(EpochActivated.class)
+        .anyMatch(next -> next.epoch() > epoch && !time.isBefore(next.at()));
   }
 
   /** Returns whether a restore may have discarded writes from this interval. */
-  boolean isLost(Instant from, Instant until) {
+  boolean mayBeLostInRestore(Instant from, Instant until) {
     return all(Restored.class)
-        .anyMatch(restore -> !from.isAfter(restore.at()) && !until.isBefore(restore.stateOf()));
+        .anyMatch(restore -> !from.isAfter(restore.at()) && !until.isBefore(restore.backupTime()));
   }
 
   /**
@@ -218,14 +218,15 @@ record WorkHistory(UUID id, List<Fact> facts) {
    */
   boolean isRetryLostInRestore(Effect effect) {
     return all(Restored.class)
-        .filter(restore -> !effect.begunAt().isAfter(restore.at()))
-        .filter(restore -> !effect.at().isBefore(restore.stateOf()))
+        .filter(restore -> !effect.startedAt().isAfter(restore.at()))
+        .filter(restore -> !effect.at().isBefore(restore.backupTime()))
         .anyMatch(
-            restore -> all(Finished.class).allMatch(end -> end.at().isBefore(restore.stateOf())));
+            restore ->
+                all(Finished.class).allMatch(end -> end.at().isBefore(restore.backupTime())));
   }
 
   /** Returns whether an operator or reconciler issued a command in this interval. */
-  boolean isDecided(Instant from, Instant until) {
+  boolean hasCommandBetween(Instant from, Instant until) {
     return all(Event.class)
         .filter(event -> event.actor() != null)
         .filter(event -> !List.of("late_outcome", "outcome").contains(event.event()))
@@ -246,10 +247,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * Returns whether an attempt started before its retry delay elapsed. Ignores retry schedules, and
    * permits whose settlement time was overwritten by later evidence.
    */
-  boolean isTooSoon(Succession pair) {
+  boolean isPremature(ConsecutiveClaims pair) {
     return !pair.first().isSettledAfter(pair.next().at())
         && contract()
-            .filter(contract -> contract.plan().isEmpty())
+            .filter(contract -> contract.retrySchedule().isEmpty())
             .map(contract -> pair.next().at().minus(contract.delayAfter(pair.first().attempt())))
             .anyMatch(pair.first()::isSettledAfter);
   }
@@ -258,7 +259,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * Returns whether a reconciler was called too early or for a job that does not allow
    * reconciliation.
    */
-  boolean isTooSoon(Reconciliation reconciliation) {
+  boolean isPremature(Reconciliation reconciliation) {
     return contract()
         .anyMatch(
             contract ->
@@ -269,11 +270,11 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Returns the last suspension before the given time. */
-  private Stream<Instant> suspendedBefore(Instant moment) {
+  private Stream<Instant> suspendedBefore(Instant time) {
     return all(Event.class)
         .filter(event -> event.event().equals("suspended"))
         .map(Event::at)
-        .filter(moment::isAfter)
+        .filter(time::isAfter)
         .max(Comparator.naturalOrder())
         .stream();
   }

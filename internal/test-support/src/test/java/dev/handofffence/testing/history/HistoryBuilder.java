@@ -1,10 +1,10 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.Activated;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Finished;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Invocation;
@@ -49,7 +49,7 @@ final class HistoryBuilder {
             true);
     return new HistoryBuilder()
         .and(
-            new Activated(at(-10), 1),
+            new EpochActivated(at(-10), 1),
             new Enqueued(at(1), WORK, "tenant/command", Duration.ZERO, null),
             new Work(at(0), contract, false));
   }
@@ -65,7 +65,7 @@ final class HistoryBuilder {
   }
 
   /** A finished job whose only attempt had no effect. */
-  static HistoryBuilder ended(String state) {
+  static HistoryBuilder finished(String state) {
     return enqueued("provider_keyed")
         .and(permit(1, 1, "no_effect", 10, 60), new Finished(at(60), state));
   }

@@ -8,8 +8,8 @@ import static dev.handofffence.testing.history.HistoryBuilder.ambiguous;
 import static dev.handofffence.testing.history.HistoryBuilder.at;
 import static dev.handofffence.testing.history.HistoryBuilder.attempt;
 import static dev.handofffence.testing.history.HistoryBuilder.effect;
-import static dev.handofffence.testing.history.HistoryBuilder.ended;
 import static dev.handofffence.testing.history.HistoryBuilder.enqueued;
+import static dev.handofffence.testing.history.HistoryBuilder.finished;
 import static dev.handofffence.testing.history.HistoryBuilder.leased;
 import static dev.handofffence.testing.history.HistoryBuilder.permit;
 import static dev.handofffence.testing.history.HistoryBuilder.ready;
@@ -17,21 +17,21 @@ import static dev.handofffence.testing.history.HistoryBuilder.succeeded;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.history.Fact.Activated;
-import dev.handofffence.testing.history.Fact.AtRest;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Completion;
-import dev.handofffence.testing.history.Fact.Disabled;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
 import dev.handofffence.testing.history.Fact.Enqueued;
+import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.testing.history.Fact.Handoff;
 import dev.handofffence.testing.history.Fact.Invocation;
 import dev.handofffence.testing.history.Fact.Lease;
 import dev.handofffence.testing.history.Fact.Permit;
+import dev.handofffence.testing.history.Fact.Quiescent;
 import dev.handofffence.testing.history.Fact.Reconciliation;
 import dev.handofffence.testing.history.Fact.Restored;
+import dev.handofffence.testing.history.Fact.ScopeDisabled;
 import dev.handofffence.testing.history.Fact.Work;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,25 +68,28 @@ class RuleTest {
             .and(new Effect(at(40), ALICE, 1, WORK, true, at(20)))
             .and(new Effect(at(50), ALICE, 1, OTHER, true, at(20))),
         succeeded("idempotent").and(new Effect(at(50), ALICE, 1, WORK, true, at(20))));
-    rule(Rule.FINISHED_JOB_HAS_NO_DISPATCH_ROW, ended("failed").and(leased(500)), ended("failed"));
+    rule(
+        Rule.FINISHED_JOB_HAS_NO_DISPATCH_ROW,
+        finished("failed").and(leased(500)),
+        finished("failed"));
     rule(
         Rule.UNRESOLVED_PERMIT_IS_AMBIGUOUS,
         ready("idempotent").and(permit(1, 1, "unresolved", 10, 60)),
         ready("idempotent").and(permit(1, 1, "no_effect", 10, 60)));
     rule(
         Rule.AMBIGUOUS_JOB_NEVER_FAILS,
-        ended("failed").and(permit(2, 2, "unresolved", 160, 200)),
-        ended("failed").and(permit(2, 2, "no_effect", 160, 200)));
+        finished("failed").and(permit(2, 2, "unresolved", 160, 200)),
+        finished("failed").and(permit(2, 2, "no_effect", 160, 200)));
     rule(Rule.SUCCESS_HAS_ONE_APPLIED_PERMIT, enqueued("idempotent"), succeeded("idempotent"));
     rule(
         Rule.EVERY_JOB_FINISHES,
-        ambiguous("manual_resolution").and(new AtRest(at(900))),
+        ambiguous("manual_resolution").and(new Quiescent(at(900))),
         succeeded("manual_resolution")
-            .and(new Completion(at(70), "succeeded"), new AtRest(at(900))));
+            .and(new Completion(at(70), "succeeded"), new Quiescent(at(900))));
     rule(
         Rule.OLD_EPOCH_NEVER_COMMITS,
-        succeeded("idempotent").and(new Activated(at(30), 2)),
-        succeeded("idempotent").and(new Activated(at(31), 2)));
+        succeeded("idempotent").and(new EpochActivated(at(30), 2)),
+        succeeded("idempotent").and(new EpochActivated(at(31), 2)));
     rule(
         Rule.HANDOFF_HOLDS_ITS_CLAIM,
         ambiguous("idempotent").and(new Handoff(at(61), ALICE, 1)),
@@ -94,8 +97,8 @@ class RuleTest {
             .and(new Handoff(at(60), ALICE, 1), new Fact.HandoffRecord(at(50), 1)));
     rule(
         Rule.ACKNOWLEDGED_WRITE_IS_DURABLE,
-        ended("failed").and(new Canceled(at(60))),
-        ended("canceled").and(new Canceled(at(60))));
+        finished("failed").and(new Canceled(at(60))),
+        finished("canceled").and(new Canceled(at(60))));
     rule(
         Rule.KEY_IDENTIFIES_ONE_JOB,
         succeeded("idempotent")
@@ -104,8 +107,8 @@ class RuleTest {
             .and(new Enqueued(at(2), WORK, "tenant/command", Duration.ZERO, null)));
     rule(
         Rule.DISABLED_SCOPE_IS_INACTIVE,
-        succeeded("idempotent").and(new Disabled(at(29))),
-        succeeded("idempotent").and(new Disabled(at(30))));
+        succeeded("idempotent").and(new ScopeDisabled(at(29))),
+        succeeded("idempotent").and(new ScopeDisabled(at(30))));
     rule(
         Rule.CLAIMED_ONLY_WHEN_DUE, succeeded("idempotent").and(deadline(10)), ready("idempotent"));
     rule(
@@ -149,8 +152,8 @@ class RuleTest {
             .and(attempt(1)));
     rule(
         Rule.SUCCESS_IS_NEVER_DISCARDED,
-        ended("failed").and(new Fact.Evidence(at(900), "applied", 1)),
-        ended("failed")
+        finished("failed").and(new Fact.Evidence(at(900), "applied", 1)),
+        finished("failed")
             .and(
                 new Fact.Evidence(at(900), "applied", 1),
                 new Event(at(900), "conflict", 0, null, null)));
@@ -160,8 +163,8 @@ class RuleTest {
         succeeded("idempotent").and(new Fact.Pending(at(50))));
     rule(
         Rule.COMPLETION_CALLBACK_RUNS_ONCE,
-        ended("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),
-        ended("failed").and(new Completion(at(70), "failed")));
+        finished("failed").and(new Completion(at(70), "failed"), new Completion(at(80), "failed")),
+        finished("failed").and(new Completion(at(70), "failed")));
     rule(
         Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED,
         ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
@@ -225,12 +228,12 @@ class RuleTest {
     Fact conflict = new Event(at(90), "conflict", 0, null, "unexpected_effect");
     rule(
         Rule.CONTRADICTION_IS_A_CONFLICT,
-        ended("failed").and(late),
-        ended("failed").and(late, new Fact.Rejected(at(60))));
+        finished("failed").and(late),
+        finished("failed").and(late, new Fact.Rejected(at(60))));
     rule(
         Rule.CONFLICT_HAS_A_CAUSE,
         succeeded("provider_keyed").and(late, conflict),
-        ended("failed").and(late, conflict));
+        finished("failed").and(late, conflict));
     boundary(Rule.PAUSED_JOB_IS_NOT_CLAIMED, new Fact.Paused(at(9)), new Fact.Paused(at(10)));
     boundary(
         Rule.CONCURRENCY_IS_LIMITED,
@@ -267,7 +270,7 @@ class RuleTest {
   @ParameterizedTest
   @EnumSource
   void violatingHistory_isReported(Rule rule) {
-    assertThat(rule.breaches(requireNonNull(VIOLATING.get(rule)).history())).isNotEmpty();
+    assertThat(rule.violations(requireNonNull(VIOLATING.get(rule)).history())).isNotEmpty();
   }
 
   @ParameterizedTest
@@ -287,25 +290,26 @@ class RuleTest {
 
   @Test
   void effectOfARetriedJob_mayBeLostWithARestore() {
-    HistoryBuilder again = ended("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
+    HistoryBuilder retried =
+        finished("failed").and(new Effect(at(90), ALICE, 2, WORK, true, at(80)));
 
-    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(again.history())).isNotEmpty();
+    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.violations(retried.history())).isNotEmpty();
     assertThat(
-            Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(
-                again.and(new Restored(at(100), at(70))).history()))
+            Rule.AMBIGUOUS_JOB_NEVER_FAILS.violations(
+                retried.and(new Restored(at(100), at(70))).history()))
         .isEmpty();
   }
 
   @Test
   void finalStateAfterARestore_mustAccountForLostEffects() {
-    HistoryBuilder ended = ended("failed").and(effect(40), new Restored(at(50), at(5)));
+    HistoryBuilder finished = finished("failed").and(effect(40), new Restored(at(50), at(5)));
 
-    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.breaches(ended.history())).isNotEmpty();
+    assertThat(Rule.AMBIGUOUS_JOB_NEVER_FAILS.violations(finished.history())).isNotEmpty();
   }
 
   @Test
   void missingCompletionCallback_isReportedOnceOverdue() {
-    assertThat(HistoryChecker.violations(ended("failed").and(new AtRest(at(900))).history()))
+    assertThat(HistoryChecker.violations(finished("failed").and(new Quiescent(at(900))).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
@@ -314,7 +318,7 @@ class RuleTest {
   void completionCallbackWithWrongState_isReported() {
     assertThat(
             HistoryChecker.violations(
-                ended("failed").and(new Completion(at(70), "canceled")).history()))
+                finished("failed").and(new Completion(at(70), "canceled")).history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
   }
@@ -322,28 +326,28 @@ class RuleTest {
   @Test
   void lateOutcome_requiresNoSecondCallback() {
     HistoryBuilder late =
-        ended("failed")
+        finished("failed")
             .and(
                 new Completion(at(70), "failed"),
                 new Event(at(80), "late_outcome", 1, "worker", null),
-                new AtRest(at(900)));
-    assertThat(Rule.COMPLETION_CALLBACK_RUNS_ONCE.breaches(late.history())).isEmpty();
+                new Quiescent(at(900)));
+    assertThat(Rule.COMPLETION_CALLBACK_RUNS_ONCE.violations(late.history())).isEmpty();
   }
 
   /** A retried job finishes again and gets another callback. */
   @Test
   void retriedJob_getsACallbackPerCompletion() {
-    HistoryBuilder again =
-        ended("failed")
+    HistoryBuilder retried =
+        finished("failed")
             .and(
                 new Completion(at(70), "failed"),
                 new Event(at(80), "retry", 1, "ann", null),
-                new AtRest(at(900)));
-    assertThat(HistoryChecker.violations(again.history()))
+                new Quiescent(at(900)));
+    assertThat(HistoryChecker.violations(retried.history()))
         .extracting(Violation::rule)
         .containsExactly(Rule.COMPLETION_CALLBACK_RUNS_ONCE);
 
-    assertThat(HistoryChecker.violations(again.and(new Completion(at(90), "failed")).history()))
+    assertThat(HistoryChecker.violations(retried.and(new Completion(at(90), "failed")).history()))
         .isEmpty();
   }
 
@@ -372,7 +376,7 @@ class RuleTest {
   @Test
   void evidenceOfNoEffect_settlesEarlierPermitsAgain() {
     HistoryBuilder resolved =
-        ended("failed")
+        finished("failed")
             .without(Permit.class)
             .and(permit(1, 1, "no_effect", 10, 900), permit(2, 2, "no_effect", 160, 900));
 

@@ -37,7 +37,7 @@ class SendReceiptTest {
   }
 
   @BeforeEach
-  void accept() throws SQLException {
+  void enqueue() throws SQLException {
     server.recordSession(database);
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
@@ -49,7 +49,7 @@ class SendReceiptTest {
   }
 
   @AfterEach
-  void everyConnectionIsClosed() {
+  void dropDatabase() {
     server.dropDatabase(name);
   }
 
