@@ -211,6 +211,7 @@ CREATE TABLE durable.dispatch
     work_id              uuid        NOT NULL,
     lease_owner          uuid,
     failover_id          integer,
+    lost_generation      integer,
     CONSTRAINT dispatch_pk PRIMARY KEY (scope_key, work_id)
 ) WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);
 
@@ -225,6 +226,8 @@ COMMENT ON COLUMN durable.dispatch.repeat_until IS
 COMMENT ON COLUMN durable.dispatch.reconcile_at IS 'When the next reconciliation of a suspended job is due.';
 COMMENT ON COLUMN durable.dispatch.revision IS 'Incremented by every change except a lease renewal.';
 COMMENT ON COLUMN durable.dispatch.lease_generation IS 'The fencing token. Incremented by every claim and never reset.';
+COMMENT ON COLUMN durable.dispatch.lost_generation IS
+    'Claims up to this lease generation may have been lost in a failover. The next claim uses a higher one.';
 COMMENT ON COLUMN durable.dispatch.attempt IS 'The number of attempts that count toward max_attempts.';
 COMMENT ON COLUMN durable.dispatch.lost_lease_count IS
     'Leases that expired without an outcome. The first 100 do not count as attempts.';

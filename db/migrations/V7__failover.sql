@@ -136,6 +136,7 @@ WITH marked AS (
                 WHEN d.ambiguous THEN d.failover_id
                 WHEN d.epoch_no = (SELECT epoch_no FROM durable.store) THEN id END,
             lease_generation = d.lease_generation + CASE WHEN d.state = 'leased' OR d.deadline_at <= detected THEN 0 ELSE 1000 END,
+            lost_generation = greatest(d.lease_generation, d.lost_generation) + 1000,
             revision = d.revision + 1000,
             repeat_until = least(d.repeat_until, c.idempotency_window - c.attempt_timeout + coalesce(d.leased_at, least(d.due_at,
                 (SELECT max(p.settled_at) FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id)))),

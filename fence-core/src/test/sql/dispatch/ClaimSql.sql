@@ -33,7 +33,7 @@ with
     set
       state = cast('leased' as durable.dispatch_state),
       lease_owner = cast(:owner as uuid),
-      lease_generation = (durable.dispatch.lease_generation + 1),
+      lease_generation = (greatest(durable.dispatch.lease_generation, durable.dispatch.lost_generation) + 1),
       attempt = (durable.dispatch.attempt + 1),
       revision = (durable.dispatch.revision + 1),
       probe = false,

@@ -902,6 +902,7 @@ insert into durable.dispatch (
   epoch_no,
   revision,
   lease_generation,
+  lost_generation,
   attempt,
   due_at,
   deadline_at,
@@ -921,6 +922,20 @@ select
   ),
   durable.work.revision,
   (coalesce(last.lease_generation, 0) + 1),
+  case
+    when (exists (select 1 as one
+    from durable.failover
+    where (
+      durable.failover.lossless = false
+      and (
+        durable.work.finished_at < durable.failover.detected_at
+        or (
+          durable.contract.provider_safety = cast('manual_resolution' as durable.provider_safety)
+          and durable.work.enqueued_at between durable.failover.detected_at and (durable.failover.detected_at + make_interval(secs => cast(3.6E3 as double precision)))
+        )
+      )
+    ))) then (coalesce(last.lease_generation, 0) + 1000)
+  end,
   coalesce(last.attempt, 0),
   pg_catalog.clock_timestamp(),
   durable.work.deadline_at,

@@ -18,6 +18,7 @@ import dev.handofffence.Work;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
+import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -114,6 +115,38 @@ class FailoverRecoveryTest {
     }
 
     assertThat(merchant.states("order")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
+  }
+
+  /** The former primary may have ended the lease and granted further ones. */
+  @Test
+  void jobThatIsLeasedAtTheFailover_skipsLeaseGenerationsInItsNextClaim() {
+    merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));
+    merchant.afterCharge =
+        () -> {
+          merchant.afterCharge = () -> {};
+          failOver();
+          throw new IllegalStateException("timeout");
+        };
+    merchant.run();
+    database.execute("UPDATE durable.dispatch SET due_at = now()");
+    merchant.run();
+
+    assertThat(leaseGenerations()).containsExactlyInAnyOrder(1, 1002);
+    assertThat(merchant.charges("order")).containsExactly(0, 1, 0, 0);
+  }
+
+  /** The same retry may have been run and lost. */
+  @Test
+  void retryOfAJobThatFinishedBeforeTheFailover_skipsLeaseGenerations() {
+    merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));
+    merchant.denied.add("order");
+    merchant.run();
+    failOver();
+    merchant.denied.clear();
+    operator.retry(WorkFilter.byId(operator.list(WorkFilter.all(), 1).get(0).workId()), AUDIT);
+    merchant.run();
+
+    assertThat(leaseGenerations()).containsExactlyInAnyOrder(1, 1002);
   }
 
   @Test
@@ -243,6 +276,11 @@ class FailoverRecoveryTest {
         .hasMessageContaining("failover 7 does not exist");
     assertThatThrownBy(() -> operator.prepareSwitchover(Duration.ofDays(1)))
         .hasMessageContaining("pause");
+  }
+
+  private List<Integer> leaseGenerations() {
+    WorkView job = operator.list(WorkFilter.all(), 1).get(0);
+    return operator.details(job).permits().stream().map(PermitView::leaseGeneration).toList();
   }
 
   private void failOver() {

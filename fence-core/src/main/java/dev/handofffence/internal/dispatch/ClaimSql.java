@@ -13,6 +13,7 @@ import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -166,7 +167,9 @@ final class ClaimSql {
             update(DISPATCH)
                 .set(DISPATCH.STATE, inline(DispatchState.leased))
                 .set(DISPATCH.LEASE_OWNER, OWNER)
-                .set(DISPATCH.LEASE_GENERATION, DISPATCH.LEASE_GENERATION.plus(inline(1)))
+                .set(
+                    DISPATCH.LEASE_GENERATION,
+                    greatest(DISPATCH.LEASE_GENERATION, DISPATCH.LOST_GENERATION).plus(inline(1)))
                 .set(DISPATCH.ATTEMPT, DISPATCH.ATTEMPT.plus(inline(1)))
                 .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
                 .set(DISPATCH.PROBE, inline(false))

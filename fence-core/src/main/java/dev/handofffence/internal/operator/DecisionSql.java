@@ -147,7 +147,10 @@ final class DecisionSql {
             .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
             .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
             .asTable("last");
-    Field<Integer> generation = column(last, PERMIT.LEASE_GENERATION);
+    Field<Integer> generation = coalesce(column(last, PERMIT.LEASE_GENERATION), inline(0));
+    // The same margin as in mark_ambiguous().
+    Field<Integer> lostGeneration =
+        when(FinalStateSql.mayHaveLostAttempt(), generation.plus(inline(1000)));
     Field<Integer> attempt = column(last, PERMIT.ATTEMPT);
 
     return Statement.of(
@@ -159,6 +162,7 @@ final class DecisionSql {
                 DISPATCH.EPOCH_NO,
                 DISPATCH.REVISION,
                 DISPATCH.LEASE_GENERATION,
+                DISPATCH.LOST_GENERATION,
                 DISPATCH.ATTEMPT,
                 DISPATCH.DUE_AT,
                 DISPATCH.DEADLINE_AT,
@@ -174,7 +178,8 @@ final class DecisionSql {
                         WORK.CONTRACT_KEY,
                         CommandPreambleSql.ACTIVE_EPOCH,
                         WORK.REVISION,
-                        coalesce(generation, inline(0)).plus(inline(1)),
+                        generation.plus(inline(1)),
+                        lostGeneration,
                         coalesce(attempt, inline(0)),
                         NOW,
                         WORK.DEADLINE_AT,

@@ -46,7 +46,7 @@ final class FinalStateSql {
   }
 
   /** A failover may have lost a retry of the job, or an earlier job for the same request. */
-  private static Condition mayHaveLostAttempt() {
+  static Condition mayHaveLostAttempt() {
     Condition mayBeRepeated =
         CONTRACT
             .PROVIDER_SAFETY
