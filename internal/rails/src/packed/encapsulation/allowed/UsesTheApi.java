@@ -3,7 +3,7 @@ package org.example.encapsulation;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
 
-/** The control: the same project compiles as long as it keeps to the exported packages. */
+/** Must compile: it uses only exported packages. */
 final class UsesTheApi {
 
   HandoffFence fence(WorkContext<String, String> work) {

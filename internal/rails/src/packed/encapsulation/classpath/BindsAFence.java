@@ -4,7 +4,7 @@ import dev.handofffence.internal.handoff.Invocation;
 
 /** Must not compile: the constructor is inaccessible even on the class path. */
 final class BindsAFence {
-  Object live() {
+  Object invocation() {
     return new Invocation(null, null, null, null, null);
   }
 }

@@ -4,5 +4,5 @@ import dev.handofffence.internal.handoff.Invocation;
 
 /** Must not compile: access to an invocation would allow creating a fence without a worker. */
 final class BindsAFence {
-  Invocation live;
+  Invocation invocation;
 }

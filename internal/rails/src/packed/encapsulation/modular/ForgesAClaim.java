@@ -4,5 +4,5 @@ import dev.handofffence.internal.dispatch.Claim;
 
 /** Must not compile: claims are internal. */
 final class ForgesAClaim {
-  Claim mine;
+  Claim claim;
 }

@@ -102,18 +102,18 @@ class CommandIdentityTest {
   void sameIdForAnotherKindOrEvidence_isAConflict() {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkFilter only = jobFilter(scope, work);
+    WorkFilter filter = jobFilter(scope, work);
     AuditInfo audit = TICKET.commandId("INC-3");
     WorkOperator operator = fixture.operator();
-    assertChangedOne(operator.resolve(only, Evidence.notApplied(), audit));
+    assertChangedOne(operator.resolve(filter, Evidence.notApplied(), audit));
 
     assertThat(
             List.of(
-                operator.resolve(only, Evidence.applied(null), audit),
-                operator.resolve(only, Evidence.applied("sent"), audit),
-                operator.releaseAfterRestore(only, audit),
-                operator.retry(only, audit),
-                operator.cancel(only, audit)))
+                operator.resolve(filter, Evidence.applied(null), audit),
+                operator.resolve(filter, Evidence.applied("sent"), audit),
+                operator.releaseAfterRestore(filter, audit),
+                operator.retry(filter, audit),
+                operator.cancel(filter, audit)))
         .allSatisfy(outcome -> assertRefused(outcome, Problem.IDEMPOTENCY_CONFLICT));
   }
 
@@ -121,9 +121,9 @@ class CommandIdentityTest {
   void sameIdInAnotherScope_isAnotherCommand() {
     AuditInfo audit = TICKET.commandId("INC-4");
 
-    for (String each : List.of(scope, Store.newScope())) {
-      UUID work = fixture.ready(each, ProviderSafety.PROVIDER_KEYED);
-      assertChangedOne(fixture.operator().cancel(jobFilter(each, work), audit));
+    for (String tenant : List.of(scope, Store.newScope())) {
+      UUID work = fixture.ready(tenant, ProviderSafety.PROVIDER_KEYED);
+      assertChangedOne(fixture.operator().cancel(jobFilter(tenant, work), audit));
       assertThat(fixture.store.state(work)).isEqualTo("canceled");
     }
   }
@@ -158,20 +158,20 @@ class CommandIdentityTest {
   void concurrentRepeats_applyOnce() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     AuditInfo audit = TICKET.commandId("INC-6");
-    List<CompletableFuture<CommandResult>> racers = new ArrayList<>();
+    List<CompletableFuture<CommandResult>> futures = new ArrayList<>();
     try (CallerSession holder = CallerSession.open(fixture.store.database)) {
       holder.execute(fixture.setScopeSql(scope));
       holder.execute("SELECT 1 FROM durable.work WHERE work_id = '" + work + "' FOR NO KEY UPDATE");
       for (int i = 0; i < 4; i++) {
-        racers.add(
+        futures.add(
             Background.supply(() -> fixture.operator().cancel(jobFilter(scope, work), audit)));
       }
       Waits.untilWaiting(fixture.store.database, 2);
       holder.commit();
     }
 
-    for (CompletableFuture<CommandResult> racer : racers) {
-      assertChangedOne(racer.get(300, TimeUnit.SECONDS));
+    for (CompletableFuture<CommandResult> future : futures) {
+      assertChangedOne(future.get(300, TimeUnit.SECONDS));
     }
 
     assertThat(fixture.store.history(work)).isEqualTo("enqueued cancel:canceled canceled:cancel");

@@ -37,45 +37,45 @@ class DryRunTest {
   @Test
   void flowControlCommands_arePreviewed() {
     FlowTarget target = FlowTarget.ofProvider("charge");
-    assertPreview(each -> each.pause(target, AUDIT));
-    assertPreview(each -> each.pause(target, AUDIT));
-    assertPreview(each -> each.resume(target, AUDIT));
-    assertVoidPreview(each -> each.overrideLimit(target, Limit.concurrency(1), AUDIT));
-    assertPreview(each -> each.resetLimit(target, AUDIT));
+    assertPreview(op -> op.pause(target, AUDIT));
+    assertPreview(op -> op.pause(target, AUDIT));
+    assertPreview(op -> op.resume(target, AUDIT));
+    assertVoidPreview(op -> op.overrideLimit(target, Limit.concurrency(1), AUDIT));
+    assertPreview(op -> op.resetLimit(target, AUDIT));
   }
 
   @Test
   void scheduleCommands_arePreviewed() {
     queue.schedule(Schedule.every("daily", Duration.ofDays(1), CHARGE, "10 EUR"));
-    assertPreview(each -> each.pauseSchedule("shop", "daily", AUDIT));
-    assertPreview(each -> each.resumeSchedule("shop", "daily", AUDIT));
-    assertPreview(each -> each.deleteSchedule("shop", "daily", AUDIT));
+    assertPreview(op -> op.pauseSchedule("shop", "daily", AUDIT));
+    assertPreview(op -> op.resumeSchedule("shop", "daily", AUDIT));
+    assertPreview(op -> op.deleteSchedule("shop", "daily", AUDIT));
   }
 
   @Test
   void failoverCommands_arePreviewed() {
     database.execute("UPDATE durable.server SET timeline = 0");
-    assertPreview(each -> each.prepareSwitchover(Duration.ofMinutes(1)));
-    assertVoidPreview(each -> each.acknowledgeFailover(1, AUDIT));
-    assertPreview(each -> each.confirmNoDataLoss(1, AUDIT));
+    assertPreview(op -> op.prepareSwitchover(Duration.ofMinutes(1)));
+    assertVoidPreview(op -> op.acknowledgeFailover(1, AUDIT));
+    assertPreview(op -> op.confirmNoDataLoss(1, AUDIT));
   }
 
   @Test
   void jobCommands_arePreviewed() {
     WorkFilter job = WorkFilter.byKey("order");
     WorkStore.of(database.owner()).rotateEpoch("olga", "restored");
-    assertPreview(each -> each.releaseAfterRestore(job, AUDIT).changed());
-    assertPreview(each -> each.resolve(job, Evidence.notApplied(), AUDIT).changed());
-    assertPreview(each -> each.reschedule(job, Instant.now(), AUDIT).changed());
-    assertPreview(each -> each.cancel(job, AUDIT).changed());
-    assertPreview(each -> each.retry(job, AUDIT).changed());
-    assertPreview(each -> each.disableScope("shop", AUDIT));
+    assertPreview(op -> op.releaseAfterRestore(job, AUDIT).changed());
+    assertPreview(op -> op.resolve(job, Evidence.notApplied(), AUDIT).changed());
+    assertPreview(op -> op.reschedule(job, Instant.now(), AUDIT).changed());
+    assertPreview(op -> op.cancel(job, AUDIT).changed());
+    assertPreview(op -> op.retry(job, AUDIT).changed());
+    assertPreview(op -> op.disableScope("shop", AUDIT));
   }
 
   private void assertVoidPreview(Consumer<WorkOperator> command) {
     assertPreview(
-        each -> {
-          command.accept(each);
+        op -> {
+          command.accept(op);
           return true;
         });
   }

@@ -114,27 +114,28 @@ class EpochReleaseTest {
   /** The job may have been retried successfully after the backup. */
   @Test
   void jobFinishedBeforeTheRotation_isRetriedOnlyIfSafe() {
-    UUID safe = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
-    UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    UUID repeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.IDEMPOTENT);
+    UUID unrepeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.store.rotateEpoch();
 
-    assertChangedOne(fixture.retry(scope, safe));
-    assertChangedOne(fixture.retry(scope, strict));
+    assertChangedOne(fixture.retry(scope, repeatable));
+    assertChangedOne(fixture.retry(scope, unrepeatable));
 
-    assertThat(fixture.store.state(safe)).isEqualTo("ready");
-    assertThat(fixture.store.state(strict)).isEqualTo("suspended/reconciliation_required");
+    assertThat(fixture.store.state(repeatable)).isEqualTo("ready");
+    assertThat(fixture.store.state(unrepeatable)).isEqualTo("suspended/reconciliation_required");
   }
 
   /** The old server's clock was ahead, so the job appears to finish after the rotation. */
   @Test
   void clockSkewAfterARestore_doesNotAllowAnUnsafeRetry() {
-    UUID strict = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
-    fixture.store.change("work", strict, "finished_at = clock_timestamp() + interval '8 hours'");
+    UUID unrepeatable = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.MANUAL_RESOLUTION);
+    fixture.store.change(
+        "work", unrepeatable, "finished_at = clock_timestamp() + interval '8 hours'");
     fixture.store.rotateEpoch();
 
-    assertChangedOne(fixture.retry(scope, strict));
+    assertChangedOne(fixture.retry(scope, unrepeatable));
 
-    assertThat(fixture.store.state(strict)).isEqualTo("suspended/manual_resolution");
+    assertThat(fixture.store.state(unrepeatable)).isEqualTo("suspended/manual_resolution");
   }
 
   @Test
@@ -180,26 +181,27 @@ class EpochReleaseTest {
         .write(1_100);
     UUID other = fixture.ready(Store.newScope(), ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
-    AuditInfo first = TICKET.commandId("restored");
+    AuditInfo audit = TICKET.commandId("restored");
     List<Long> batches = new ArrayList<>();
     WorkOperator crashing =
         fixture
             .operator()
             .onProgress(
-                done -> {
-                  batches.add(done.changed());
+                progress -> {
+                  batches.add(progress.changed());
                   throw new IllegalStateException("killed");
                 });
-    assertThatThrownBy(() -> crashing.releaseAfterRestore(ofScope(), first)).hasMessage("killed");
+    assertThatThrownBy(() -> crashing.releaseAfterRestore(scopeFilter(), audit))
+        .hasMessage("killed");
     assertThat(batches.get(0)).isBetween(1L, 1_099L);
 
-    assertThat(fixture.operator().releaseAfterRestore(ofScope(), first))
+    assertThat(fixture.operator().releaseAfterRestore(scopeFilter(), audit))
         .hasToString("1100 changed");
-    assertThat(fixture.operator().releaseAfterRestore(ofScope(), first))
+    assertThat(fixture.operator().releaseAfterRestore(scopeFilter(), audit))
         .hasToString("1100 changed");
     UUID work = fixture.operator().list(WorkFilter.byState(WorkState.READY), 1).get(0).workId();
     assertRefused(
-        fixture.operator().releaseAfterRotation(jobFilter(scope, work), first),
+        fixture.operator().releaseAfterRotation(jobFilter(scope, work), audit),
         Problem.IDEMPOTENCY_CONFLICT);
 
     assertThat(
@@ -221,11 +223,11 @@ class EpochReleaseTest {
 
   private CommandResult release(boolean wasRestored) {
     return wasRestored
-        ? fixture.operator().releaseAfterRestore(ofScope(), TICKET)
-        : fixture.operator().releaseAfterRotation(ofScope(), TICKET);
+        ? fixture.operator().releaseAfterRestore(scopeFilter(), TICKET)
+        : fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
   }
 
-  private WorkFilter ofScope() {
+  private WorkFilter scopeFilter() {
     return WorkFilter.all().withScope(scope);
   }
 }

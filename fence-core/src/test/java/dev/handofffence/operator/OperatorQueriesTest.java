@@ -42,11 +42,11 @@ class OperatorQueriesTest {
       fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     }
     fixture.ready(Store.newScope(), ProviderSafety.PROVIDER_KEYED);
-    WorkFilter ready = ofScope().withState(WorkState.READY);
+    WorkFilter ready = scopeFilter().withState(WorkState.READY);
 
     assertThat(ids(ready)).containsExactlyElementsOf(enqueued);
     assertThat(ids(ready, 3)).containsExactlyElementsOf(enqueued.subList(0, 3));
-    assertThat(ids(ofScope())).hasSize(14).doesNotHaveDuplicates().containsAll(enqueued);
+    assertThat(ids(scopeFilter())).hasSize(14).doesNotHaveDuplicates().containsAll(enqueued);
   }
 
   @Test
@@ -54,14 +54,16 @@ class OperatorQueriesTest {
     UUID ready = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    UUID contract = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID undecodable =
+        fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
     UUID done = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
-    WorkFilter all = ofScope();
+    WorkFilter all = scopeFilter();
 
-    assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, contract, done);
+    assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, undecodable, done);
     assertThat(ids(all.withState(WorkState.READY))).containsExactly(ready);
     assertThat(ids(all.withState(WorkState.LEASED))).containsExactly(leased);
-    assertThat(ids(all.withState(WorkState.SUSPENDED))).containsExactlyInAnyOrder(manual, contract);
+    assertThat(ids(all.withState(WorkState.SUSPENDED)))
+        .containsExactlyInAnyOrder(manual, undecodable);
     assertThat(ids(all.withCode("manual_resolution"))).containsExactly(manual);
     assertThat(ids(all.withState(WorkState.SUCCEEDED))).containsExactly(done);
     assertThat(ids(all.withState(WorkState.FAILED))).isEmpty();
@@ -73,7 +75,7 @@ class OperatorQueriesTest {
   void jobOfAnOlderEpoch_isListedAsSuspended() {
     UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
-    WorkFilter suspended = ofScope().withState(WorkState.SUSPENDED);
+    WorkFilter suspended = scopeFilter().withState(WorkState.SUSPENDED);
     assertThat(ids(suspended)).containsExactly(leased);
 
     fixture.store.rotateEpoch();
@@ -84,8 +86,8 @@ class OperatorQueriesTest {
 
     assertThat(ids(suspended)).containsExactlyInAnyOrder(leased, ready, manual);
     assertThat(ids(suspended.withCode("epoch_changed"))).containsExactlyInAnyOrder(leased, ready);
-    assertThat(ids(ofScope().withState(WorkState.READY))).containsExactly(fresh);
-    assertThat(ids(ofScope().withState(WorkState.LEASED))).isEmpty();
+    assertThat(ids(scopeFilter().withState(WorkState.READY))).containsExactly(fresh);
+    assertThat(ids(scopeFilter().withState(WorkState.LEASED))).isEmpty();
   }
 
   /** A list examines 2,000 jobs per 100 scopes; a command examines all. */
@@ -93,9 +95,9 @@ class OperatorQueriesTest {
   void scanLimit_appliesToListsButNotToCommands() {
     fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
     UUID first = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         OperatorFixture.definition(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF);
-    WorkRows.of(fixture.store.database, definition).in(scope).write(2_500);
+    WorkRows.of(fixture.store.database, contract).in(scope).write(2_500);
     fixture.store.database.executeWithoutTriggers(
         "UPDATE durable.work w SET final_state = 'failed', finished_at = now(), revision = 2"
             + " FROM durable.dispatch d WHERE d.work_id = w.work_id;"
@@ -170,7 +172,7 @@ class OperatorQueriesTest {
                 operator::counts,
                 operator::scopes,
                 operator::workers,
-                () -> operator.list(ofScope(), 1),
+                () -> operator.list(scopeFilter(), 1),
                 () -> operator.drain(UUID.randomUUID())))
         .allSatisfy(
             query ->
@@ -179,7 +181,7 @@ class OperatorQueriesTest {
                     .hasMessageStartingWith(Problem.SCHEMA_TOO_NEW.code()));
   }
 
-  private WorkFilter ofScope() {
+  private WorkFilter scopeFilter() {
     return WorkFilter.all().withScope(scope);
   }
 

@@ -125,7 +125,7 @@ class RetryTest {
     fixture.operator().disableScope(scope, TICKET);
 
     assertRefused(fixture.retry(scope, work), Problem.SCOPE_DISABLED);
-    assertRefused(fixture.operator().retry(ofScope(), TICKET), Problem.SCOPE_DISABLED);
+    assertRefused(fixture.operator().retry(scopeFilter(), TICKET), Problem.SCOPE_DISABLED);
     assertThat(fixture.store.state(work)).isEqualTo("failed");
   }
 
@@ -136,7 +136,7 @@ class RetryTest {
             .limit(5)
             .toList();
     UUID canceled = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
-    WorkFilter allFailed = ofScope().withState(WorkState.FAILED);
+    WorkFilter allFailed = scopeFilter().withState(WorkState.FAILED);
     AuditInfo audit = TICKET.commandId("INC-1");
 
     assertThat(fixture.operator().retry(allFailed, audit)).hasToString("5 changed");
@@ -155,7 +155,7 @@ class RetryTest {
     UUID ambiguousJob =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
 
-    CommandResult result = fixture.operator().retry(ofScope(), TICKET);
+    CommandResult result = fixture.operator().retry(scopeFilter(), TICKET);
 
     assertThat(result.changed()).isEqualTo(1);
     assertThat(result.refused())
@@ -166,7 +166,7 @@ class RetryTest {
     assertThat(fixture.store.state(ambiguousJob)).isEqualTo("suspended/manual_resolution");
   }
 
-  private WorkFilter ofScope() {
+  private WorkFilter scopeFilter() {
     return WorkFilter.all().withScope(scope);
   }
 }

@@ -74,18 +74,18 @@ class StatisticsTest {
   void outageLongerThanThePeriod_keepsItsFirstOccurrence() {
     for (int i = 0; i < 7; i++) {
       run(1, OUTAGE);
-      pass(10);
+      advanceMinutes(10);
     }
     run(1, OUTAGE);
     WorkStatistics hour = operator.statistics(Period.HOUR);
     assertThat(hour.errors().get(0).firstAt())
         .isBefore(hour.readAt().minus(Duration.ofMinutes(70)));
 
-    pass(25 * 60);
+    advanceMinutes(25 * 60);
     assertThat(operator.statistics(Period.DAY).errors()).isEmpty();
     run(1, OUTAGE);
     assertThat(operator.statistics(Period.DAY).errors().get(0).firstAt()).isAfter(hour.readAt());
-    assertThat(number("SELECT count(*) FROM durable.attempt_rollup")).isEqualTo(2);
+    assertThat(queryLong("SELECT count(*) FROM durable.attempt_rollup")).isEqualTo(2);
   }
 
   @Test
@@ -132,7 +132,7 @@ class StatisticsTest {
     run(100, OK);
 
     assertThat(operator.statistics(Period.HOUR).total(Bucket::succeeded)).isEqualTo(100);
-    assertThat(number("SELECT last_value FROM public.writes"))
+    assertThat(queryLong("SELECT last_value FROM public.writes"))
         .as("one per resolution")
         .isEqualTo(2);
   }
@@ -167,11 +167,11 @@ class StatisticsTest {
     assertThat(store.worker(contract, work -> exit).runOnce(jobs, TIMEOUT).stoppedBy()).isEmpty();
   }
 
-  private long number(String query) {
+  private long queryLong(String query) {
     return Long.parseLong(store.database.queryValue(query));
   }
 
-  private void pass(int minutes) {
+  private void advanceMinutes(int minutes) {
     store.database.execute(
         """
         WITH old AS (DELETE FROM durable.attempt_rollup RETURNING *)

@@ -38,7 +38,7 @@ class WakeByCommandTest {
   @Test
   void retry_notifies() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    idleWorker();
+    insertIdleWorker();
 
     assertChangedOne(fixture.retry(scope, work));
 
@@ -48,7 +48,7 @@ class WakeByCommandTest {
   @Test
   void release_notifies() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
-    idleWorker();
+    insertIdleWorker();
 
     assertChangedOne(fixture.release(scope, work));
 
@@ -59,7 +59,7 @@ class WakeByCommandTest {
   void resolveAsNotApplied_notifies() throws SQLException {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    idleWorker();
+    insertIdleWorker();
 
     assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
 
@@ -71,7 +71,7 @@ class WakeByCommandTest {
   void releaseOfAnEpoch_notifies() throws SQLException {
     fixture.ready(scope, ProviderSafety.IDEMPOTENT);
     fixture.store.rotateEpoch();
-    idleWorker();
+    insertIdleWorker();
 
     assertChangedOne(
         fixture.operator().releaseAfterRotation(WorkFilter.all().withScope(scope), TICKET));
@@ -88,7 +88,7 @@ class WakeByCommandTest {
     assertThat(notifications()).isZero();
   }
 
-  private void idleWorker() {
+  private void insertIdleWorker() {
     fixture.store.database.execute(
         """
         INSERT INTO durable.worker (worker_id, display_name, epoch, idle_until)

@@ -92,7 +92,7 @@ class WorkOperatorTest {
             scheduled)
         .forEach(
             (status, id) -> {
-              WorkView work = only(operator.list(jobs.withStatus(status), 10));
+              WorkView work = single(operator.list(jobs.withStatus(status), 10));
               assertThat(work.workId()).isEqualTo(id);
               assertThat(work.status()).isEqualTo(status);
               assertThat(Explanation.of(work, operator.waiting(work)).until())
@@ -106,7 +106,9 @@ class WorkOperatorTest {
     operator.pause(FlowTarget.ofContract(charge.name()), AuditInfo.reason("outage"));
     assertThat(operator.list(jobs, 10))
         .map(work -> Explanation.of(work, operator.waiting(work)))
-        .allMatch(why -> why.text().startsWith("Paused") && why.until().isEmpty());
+        .allMatch(
+            explanation ->
+                explanation.text().startsWith("Paused") && explanation.until().isEmpty());
   }
 
   @Test
@@ -137,19 +139,19 @@ class WorkOperatorTest {
   void key_findsAJobInAnyScope() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
-    UUID wanted = enqueue(charge, "tenant-b", "order-4711");
+    UUID expectedId = enqueue(charge, "tenant-b", "order-4711");
     run(charge, DOWN);
 
-    WorkView found = only(operator.list(byKey("order-4711"), 10));
+    WorkView found = single(operator.list(byKey("order-4711"), 10));
 
-    assertThat(found.workId()).isEqualTo(wanted);
+    assertThat(found.workId()).isEqualTo(expectedId);
     assertThat(found.scope()).isEqualTo("tenant-b");
     assertThat(found.code()).contains("provider_503");
     assertThat(operator.details(found).history())
         .extracting(WorkHistoryEntry::event)
         .containsExactly("enqueued", "claimed", "handed_off", "no_effect");
     assertThat(operator.list(byKey("order-4711").withScope("tenant-a"), 10)).isEmpty();
-    assertThat(operator.list(WorkFilter.byId(wanted), 10)).hasSize(1);
+    assertThat(operator.list(WorkFilter.byId(expectedId), 10)).hasSize(1);
   }
 
   @Test
@@ -191,7 +193,7 @@ class WorkOperatorTest {
     assertThat(result).hasToString("3 changed");
     run(charge, work -> WorkExit.succeeded("ch_1"));
     assertThat(ids(byState(WorkState.SUCCEEDED))).hasSize(3);
-    assertThat(operator.details(only(operator.list(byKey("order-3"), 1))).history())
+    assertThat(operator.details(single(operator.list(byKey("order-3"), 1))).history())
         .anySatisfy(
             entry -> {
               assertThat(entry.actor()).contains("anna");
@@ -277,10 +279,10 @@ class WorkOperatorTest {
   void commandOnAStaleRevision_isRefused() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);
     enqueue(charge, "tenant-a", "order-1");
-    long seen = only(operator.list(byKey("order-1"), 1)).revision();
+    long staleRevision = single(operator.list(byKey("order-1"), 1)).revision();
     run(charge, DOWN);
 
-    assertThat(operator.cancel(byKey("order-1").withRevision(seen), AUDIT).refused())
+    assertThat(operator.cancel(byKey("order-1").withRevision(staleRevision), AUDIT).refused())
         .containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
     assertThat(ids(byState(WorkState.READY))).hasSize(1);
   }
@@ -295,7 +297,7 @@ class WorkOperatorTest {
     WorkFilter stuck = byState(WorkState.READY).withCode("provider_503");
 
     CommandResult result =
-        operator.onProgress(soFar -> operator.retry(stuck, AUDIT)).cancel(stuck, AUDIT);
+        operator.onProgress(progress -> operator.retry(stuck, AUDIT)).cancel(stuck, AUDIT);
 
     assertThat(result.changed()).isEqualTo(1);
     assertThat(result.refused()).containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
@@ -312,8 +314,8 @@ class WorkOperatorTest {
 
     assertThat(operator.releaseAfterRestore(all(), AUDIT).changed()).isEqualTo(2);
 
-    assertThat(only(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
-    assertThat(only(operator.list(byKey("order-2"), 1)).suspendReason())
+    assertThat(single(operator.list(byKey("order-1"), 1)).state()).isEqualTo(WorkState.READY);
+    assertThat(single(operator.list(byKey("order-2"), 1)).suspendReason())
         .contains(SuspendReason.MANUAL_RESOLUTION);
   }
 
@@ -324,7 +326,7 @@ class WorkOperatorTest {
 
     assertThat(operator.releaseAfterRotation(all(), AUDIT).changed()).isEqualTo(1);
 
-    assertThat(only(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
+    assertThat(single(operator.list(byKey("order-2"), 1)).state()).isEqualTo(WorkState.READY);
   }
 
   @Test
@@ -350,7 +352,7 @@ class WorkOperatorTest {
 
     operator.cancel(byKey("order-1"), AuditInfo.reason("a mistake"));
 
-    assertThat(operator.details(only(operator.list(byKey("order-1"), 1))).history())
+    assertThat(operator.details(single(operator.list(byKey("order-1"), 1))).history())
         .anySatisfy(entry -> assertThat(entry.actor()).contains("fence_it_operator"));
   }
 
@@ -391,9 +393,9 @@ class WorkOperatorTest {
     return operator.list(filter, 100).stream().map(WorkView::workId).toList();
   }
 
-  private static WorkView only(List<WorkView> works) {
-    assertThat(works).hasSize(1);
-    return works.get(0);
+  private static WorkView single(List<WorkView> jobs) {
+    assertThat(jobs).hasSize(1);
+    return jobs.get(0);
   }
 
   private static org.assertj.core.groups.Tuple tuple(

@@ -66,14 +66,14 @@ class CronTest {
   private static int checkTransitions(String zone, int firstYear, int lastYear) {
     ZoneRules rules = ZoneId.of(zone).getRules();
     int checked = 0;
-    ZoneOffsetTransition change =
+    ZoneOffsetTransition transition =
         rules.nextTransition(Instant.parse(firstYear + "-01-01T00:00:00Z"));
-    for (; change != null && change.getDateTimeBefore().getYear() <= lastYear; checked++) {
-      Instant from = change.getInstant().minus(Duration.ofHours(26));
+    for (; transition != null && transition.getDateTimeBefore().getYear() <= lastYear; checked++) {
+      Instant from = transition.getInstant().minus(Duration.ofHours(26));
       TIMES.forEach(
           (expression, matches) ->
               check(expression, matches, zone, from, Duration.ofHours(52), Duration.ofMinutes(1)));
-      change = rules.nextTransition(change.getInstant());
+      transition = rules.nextTransition(transition.getInstant());
     }
     return checked;
   }
@@ -111,16 +111,16 @@ class CronTest {
       Duration step) {
     Schedule schedule = Schedule.cron("report", expression, zone, REPORT, "");
     ZoneId id = ZoneId.of(zone);
-    LocalDateTime highest = LocalDateTime.ofInstant(from, id);
+    LocalDateTime latestWallTime = LocalDateTime.ofInstant(from, id);
     Instant previous = from;
     for (Instant now = from.plus(step); now.isBefore(from.plus(length)); now = now.plus(step)) {
-      LocalDateTime wall = LocalDateTime.ofInstant(now, id);
+      LocalDateTime wallTime = LocalDateTime.ofInstant(now, id);
       boolean reached = false;
-      while (highest.isBefore(wall)) {
-        highest = highest.plus(step);
-        reached |= matches.test(highest);
+      while (latestWallTime.isBefore(wallTime)) {
+        latestWallTime = latestWallTime.plus(step);
+        reached |= matches.test(latestWallTime);
       }
-      if (ELAPSED_TIME.contains(expression) ? matches.test(wall) : reached) {
+      if (ELAPSED_TIME.contains(expression) ? matches.test(wallTime) : reached) {
         assertThat(List.of(schedule.nextAfter(previous), schedule.nextAfter(now.minusMillis(1))))
             .as("%s in %s", expression, zone)
             .containsOnly(now);

@@ -46,7 +46,7 @@ class ScheduleRestoreTest {
   @AutoClose
   private final PostgresCluster primary = PostgresCluster.startPrimary(Map.of("fsync", "off"));
 
-  private final Instant first = Instant.now().plus(Duration.ofHours(12));
+  private final Instant firstRunAt = Instant.now().plus(Duration.ofHours(12));
   private final List<Billing> executors =
       Stream.of(
               ProviderSafety.PROVIDER_KEYED,
@@ -90,14 +90,14 @@ class ScheduleRestoreTest {
     primary.run("createdb", "--owner=shop", "restored");
     DataSource original = primary.dataSource("shop", "shop");
     WorkStore.of(original).deploy();
-    for (Billing each : executors) {
+    for (Billing executor : executors) {
       WorkQueue.of(original)
           .schedule(
-              Schedule.every(each.contract.name(), DAY, each.contract, "plan")
-                  .startingAt(first)
+              Schedule.every(executor.contract.name(), DAY, executor.contract, "plan")
+                  .startingAt(firstRunAt)
                   .catchUp(Schedule.CatchUp.ALL));
     }
-    passDays(original, 2);
+    advanceDays(original, 2);
     primary.run("pg_dump", "--dbname=shop", "--format=custom", "--file=shop.dump");
     try (PostgresCluster backup = primary.startStandby(Map.of())) {
       backup.promote();
@@ -111,7 +111,7 @@ class ScheduleRestoreTest {
       recover(restored);
       WorkOperator.of(restored).acknowledgeFailover(1, AuditInfo.reason("reviewed"));
       sql(restored, "UPDATE durable.failover SET detected_at = detected_at - interval '24 hours'");
-      passDays(restored, 1);
+      advanceDays(restored, 1);
       run(restored);
       assertEffects(3);
     }
@@ -132,7 +132,8 @@ class ScheduleRestoreTest {
   }
 
   private void assertEffects(int runs) {
-    executors.forEach(each -> assertThat(each.ledger).hasSize(runs).doesNotHaveDuplicates());
+    executors.forEach(
+        executor -> assertThat(executor.ledger).hasSize(runs).doesNotHaveDuplicates());
   }
 
   private void run(DataSource database) {
@@ -141,7 +142,7 @@ class ScheduleRestoreTest {
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
   }
 
-  private static void passDays(DataSource database, int days) {
+  private static void advanceDays(DataSource database, int days) {
     sql(
         database,
         "UPDATE durable.schedule SET clock_offset = clock_offset + t, due_at = due_at - t FROM make_interval(hours => %d) t"

@@ -48,7 +48,7 @@ class ScheduleTest {
   @AutoClose private final Store store = new Store();
   private final WorkQueue queue = store.queue();
   private final WorkOperator operator = store.operator();
-  private final Instant first =
+  private final Instant firstRunAt =
       Instant.now().plus(Duration.ofHours(12)).truncatedTo(ChronoUnit.SECONDS);
   private final List<Call> calls = new CopyOnWriteArrayList<>();
   private WorkContract<String, String> contract = Store.definition(ProviderSafety.PROVIDER_KEYED);
@@ -98,7 +98,7 @@ class ScheduleTest {
     run();
     runNextDay();
     assertThat(calls).extracting(Call::day).containsExactly(0L, 2L);
-    assertThat(view().lastSkippedAt()).contains(first.plus(DAY));
+    assertThat(view().lastSkippedAt()).contains(firstRunAt.plus(DAY));
   }
 
   @Test
@@ -131,12 +131,12 @@ class ScheduleTest {
   void changedTiming_keepsTheDueRunAndDoesNotBackfill() {
     queue.schedule(daily("a"));
     advanceDays(5);
-    int hour = first.atZone(ZoneOffset.UTC).getHour();
+    int hour = firstRunAt.atZone(ZoneOffset.UTC).getHour();
     queue.schedule(
         Schedule.cron("report", "0 " + hour + " * * *", "UTC", contract, "a").catchUp(CatchUp.ALL));
     run();
     assertThat(calls).extracting(Call::day).containsExactly(0L);
-    Instant next = first.plus(DAY.multipliedBy(5)).truncatedTo(ChronoUnit.HOURS);
+    Instant next = firstRunAt.plus(DAY.multipliedBy(5)).truncatedTo(ChronoUnit.HOURS);
     runNextDay();
     assertThat(
             queue
@@ -280,7 +280,7 @@ class ScheduleTest {
   }
 
   private Schedule daily(String payload) {
-    return Schedule.every("report", DAY, contract, payload).startingAt(first);
+    return Schedule.every("report", DAY, contract, payload).startingAt(firstRunAt);
   }
 
   private ScheduleView view() {
@@ -313,7 +313,8 @@ class ScheduleTest {
                         .thenSend(
                             key -> {
                               long day =
-                                  Duration.between(first, Schedule.plannedTime(work).orElseThrow())
+                                  Duration.between(
+                                          firstRunAt, Schedule.plannedTime(work).orElseThrow())
                                       .toDays();
                               calls.add(new Call(day, work.payload(), work.providerKey()));
                               return "sent";

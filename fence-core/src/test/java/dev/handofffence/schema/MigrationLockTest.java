@@ -47,7 +47,7 @@ class MigrationLockTest {
     server.dropDatabase(name);
   }
 
-  /** Number and file name of each script. */
+  /** Returns the file name of each migration script. */
   static Stream<String> scripts() {
     PostgresServer server = PostgresServer.shared();
     String empty = server.createDatabase();
@@ -132,19 +132,20 @@ class MigrationLockTest {
         .pollInterval(Duration.ofMillis(10))
         .until(
             () ->
-                ask("""
+                queryValue(
+                        """
                         SELECT count(*) FROM pg_locks
                         WHERE locktype = 'advisory' AND NOT granted AND mode = 'ExclusiveLock'
                           AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
                           AND (classid::bigint << 32) | objid::bigint = %s
                         """
-                        .formatted(EPOCH_KEY))
+                            .formatted(EPOCH_KEY))
                     .equals("1"));
   }
 
   /** Flyway creates the schema and its history table before it runs the first script. */
   private String tables() {
-    return ask(
+    return queryValue(
         """
         SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
         WHERE n.nspname = 'durable' AND c.relname NOT LIKE 'durable_schema_history%'
@@ -163,7 +164,7 @@ class MigrationLockTest {
     }
   }
 
-  private String ask(String sql) {
+  private String queryValue(String sql) {
     try (var connection = superuser.getConnection();
         var statement = connection.createStatement();
         var rows = statement.executeQuery(sql)) {

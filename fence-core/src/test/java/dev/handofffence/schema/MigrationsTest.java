@@ -44,7 +44,7 @@ class MigrationsTest {
     assertThat(DurableDatabase.flyway(superuser).migrate().migrationsExecuted).isPositive();
 
     assertThat(
-            ask(
+            queryValue(
                 """
                 SELECT string_agg(DISTINCT relowner::regrole::text, ' ') FROM pg_class
                 WHERE relnamespace = 'durable'::regnamespace
@@ -74,7 +74,7 @@ class MigrationsTest {
   void migrations_grantNothingToPublic() throws SQLException {
     DurableDatabase.flyway(superuser).migrate();
 
-    assertThat(ask(PublicPrivileges.QUERY)).isEqualTo("nothing");
+    assertThat(queryValue(PublicPrivileges.QUERY)).isEqualTo("nothing");
   }
 
   @Test
@@ -103,8 +103,9 @@ class MigrationsTest {
     assertThat(application.migrate().migrationsExecuted).isEqualTo(1);
     assertThat(DurableDatabase.flyway(superuser).migrate().migrationsExecuted).isZero();
 
-    assertThat(ask("SELECT count(*) FROM public.flyway_schema_history")).isEqualTo("2");
-    assertThat(ask("SELECT to_regclass('public.durable_schema_history') IS NULL")).isEqualTo("t");
+    assertThat(queryValue("SELECT count(*) FROM public.flyway_schema_history")).isEqualTo("2");
+    assertThat(queryValue("SELECT to_regclass('public.durable_schema_history') IS NULL"))
+        .isEqualTo("t");
   }
 
   @Test
@@ -128,7 +129,7 @@ class MigrationsTest {
     }
   }
 
-  private String ask(String sql) throws SQLException {
+  private String queryValue(String sql) throws SQLException {
     try (var connection = superuser.getConnection();
         var statement = connection.createStatement();
         var rows = statement.executeQuery(sql)) {

@@ -17,13 +17,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PrivilegesTest {
 
   private static final String DENIED = "42501";
-  private static final String BOUND =
+  private static final String SET_SCOPE =
       "SELECT set_config('durable.scopes', format('{%s}', durable.scope_key('mine')), true)";
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @BeforeAll
-  void fill() {
+  void insertRows() {
     ScopedRows.insert(database, "mine");
   }
 
@@ -120,7 +120,7 @@ class PrivilegesTest {
         "SET session_replication_role = replica"
       })
   void runtimeRole_isDenied(String command) {
-    assertThat(SqlProbe.of(database.runtime(), BOUND, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.runtime(), SET_SCOPE, command)).isEqualTo(DENIED);
   }
 
   @Test
@@ -128,7 +128,7 @@ class PrivilegesTest {
     assertThat(
             SqlProbe.of(
                 database.runtime(),
-                BOUND.replace("mine", "new"),
+                SET_SCOPE.replace("mine", "new"),
                 "INSERT INTO durable.scope (scope_key, scope_id) VALUES (durable.scope_key('new'), 'new')"))
         .isEqualTo(SqlProbe.OK);
   }
@@ -136,7 +136,7 @@ class PrivilegesTest {
   @Test
   void dispatcherRole_readsSchedulingDataOnly() {
     for (String table : ScopedRows.tables(database)) {
-      assertThat(SqlProbe.of(database.dispatcher(), BOUND, "SELECT FROM durable." + table))
+      assertThat(SqlProbe.of(database.dispatcher(), SET_SCOPE, "SELECT FROM durable." + table))
           .as(table)
           .isEqualTo(DENIED);
     }
@@ -172,7 +172,7 @@ class PrivilegesTest {
         "DELETE FROM durable.store"
       })
   void owner_cannotRewriteHistory(String command) {
-    assertThat(SqlProbe.of(database.owner(), BOUND, command)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.owner(), SET_SCOPE, command)).isEqualTo("55000");
   }
 
   @ParameterizedTest
@@ -192,6 +192,6 @@ class PrivilegesTest {
         "SET ROLE fence_it_owner"
       })
   void operatorRole_isDenied(String command) {
-    assertThat(SqlProbe.of(database.operator(), BOUND, command)).isEqualTo(DENIED);
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, command)).isEqualTo(DENIED);
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RowLevelSecurityTest {
 
   private static final String REFUSED = "refused";
-  private static final String NOTHING = "0 rows";
+  private static final String NO_ROWS = "0 rows";
 
   /** The SQLSTATEs for insufficient privilege and for the append-only trigger. */
   private static final List<String> REFUSALS = List.of("42501", "55000");
@@ -36,21 +36,23 @@ class RowLevelSecurityTest {
   private final DurableDatabase database = DurableDatabase.create();
   private final String ownKey = key("mine");
   private final String otherKey = key("other");
-  private final TestRole everything = TestRole.create(database, "");
+  private final TestRole allPrivilegesRole = TestRole.create(database, "");
   private List<Connection> roles = List.of();
   private Connection owner;
 
   @BeforeAll
-  void fill() throws SQLException {
+  void setUp() throws SQLException {
     database.execute(
         "GRANT USAGE ON SCHEMA durable TO %1$s; GRANT ALL ON ALL TABLES IN SCHEMA durable TO %1$s; GRANT ALL ON ALL FUNCTIONS IN SCHEMA durable TO %1$s"
-            .formatted(everything.name()));
+            .formatted(allPrivilegesRole.name()));
     ScopedRows.insert(database, "mine");
     ScopedRows.insert(database, "other");
     owner = open(database.owner());
     roles =
         List.of(
-            open(database.runtime()), open(database.operator()), open(everything.connections()));
+            open(database.runtime()),
+            open(database.operator()),
+            open(allPrivilegesRole.connections()));
   }
 
   @AfterAll
@@ -59,7 +61,7 @@ class RowLevelSecurityTest {
     for (Connection role : roles) {
       role.close();
     }
-    everything.close();
+    allPrivilegesRole.close();
     database.close();
   }
 
@@ -75,7 +77,7 @@ class RowLevelSecurityTest {
     // Keeps the other tests from passing on empty tables. Add a row to ScopedRows for each new
     // table.
     assertThat(run(roles.get(2), ownKey, "SELECT * FROM durable." + table))
-        .isNotEqualTo(NOTHING)
+        .isNotEqualTo(NO_ROWS)
         .isNotEqualTo(REFUSED);
   }
 
@@ -122,7 +124,7 @@ class RowLevelSecurityTest {
   @ParameterizedTest
   @MethodSource("tables")
   void turningRowSecurityOff_causesAnError(String table) throws SQLException {
-    try (Connection connection = everything.connections().getConnection();
+    try (Connection connection = allPrivilegesRole.connections().getConnection();
         var statement = connection.createStatement()) {
       statement.execute("SET row_security = off");
       assertThat(outcome(connection, "SELECT * FROM durable." + table)).isEqualTo(REFUSED);
@@ -167,15 +169,15 @@ class RowLevelSecurityTest {
         .isEqualTo("scope_scope_id_key");
   }
 
-  private void assertInaccessible(String table, String bound) throws SQLException {
+  private void assertInaccessible(String table, String scopes) throws SQLException {
     String before = ScopedRows.contents(database, table);
     for (Connection role : roles) {
       for (String command : commandsOn(table)) {
-        assertThat(run(role, bound, command))
-            .as("%s with scopes '%s'", command, bound)
-            .isIn(NOTHING, REFUSED);
+        assertThat(run(role, scopes, command))
+            .as("%s with scopes '%s'", command, scopes)
+            .isIn(NO_ROWS, REFUSED);
       }
-      assertThat(run(role, bound, insertOf(table))).as("INSERT").isEqualTo(REFUSED);
+      assertThat(run(role, scopes, insertOf(table))).as("INSERT").isEqualTo(REFUSED);
     }
     assertThat(ScopedRows.contents(database, table)).isEqualTo(before);
   }

@@ -55,7 +55,7 @@ class ConcurrentStartTest {
         CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.execute("GRANT SELECT ON durable.work TO CURRENT_USER");
       CompletableFuture<Void> granting =
-          started(() -> WorkStore.of(database.owner()).roles(DurableDatabase.ROLES).deploy());
+          runAsync(() -> WorkStore.of(database.owner()).roles(DurableDatabase.ROLES).deploy());
       Waits.untilWaiting(database, 1);
 
       competitor.commit();
@@ -77,7 +77,7 @@ class ConcurrentStartTest {
               databases.stream()
                   .map(
                       name ->
-                          started(
+                          runAsync(
                               () -> {
                                 start.await();
                                 run(server.superuser(name), script);
@@ -99,7 +99,7 @@ class ConcurrentStartTest {
             IntStream.range(0, INSTANCES)
                 .mapToObj(
                     n ->
-                        started(
+                        runAsync(
                             () -> {
                               start.await();
                               task.run();
@@ -108,7 +108,7 @@ class ConcurrentStartTest {
         .get(300, TimeUnit.SECONDS);
   }
 
-  private static CompletableFuture<Void> started(Task task) {
+  private static CompletableFuture<Void> runAsync(Task task) {
     return Background.run(
         () -> {
           try {

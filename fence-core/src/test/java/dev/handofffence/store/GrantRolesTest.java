@@ -147,11 +147,11 @@ class GrantRolesTest {
 
   @Test
   void indirectMemberOfTheOwner_isRejected() {
-    try (TestRole between = TestRole.create(database, "");
+    try (TestRole intermediate = TestRole.create(database, "");
         TestRole role = TestRole.create(database, "NOINHERIT")) {
       database.execute(
           "GRANT %1$s TO %2$s; GRANT %2$s TO %3$s"
-              .formatted(DurableDatabase.OWNER, between.name(), role.name()));
+              .formatted(DurableDatabase.OWNER, intermediate.name(), role.name()));
 
       assertRefused(withRuntime(role.name()), REFUSED, DurableDatabase.OWNER);
     }
@@ -260,14 +260,14 @@ class GrantRolesTest {
     }
   }
 
-  private void assertRefused(DatabaseRoles roles, String state, String named) {
+  private void assertRefused(DatabaseRoles roles, String sqlState, String roleName) {
     String before = privileges();
 
     assertThatThrownBy(() -> store.roles(roles).deploy())
         .isInstanceOf(DataAccessException.class)
-        .hasMessageContaining(state)
+        .hasMessageContaining(sqlState)
         .hasMessageContaining("no privileges were changed")
-        .hasMessageContaining(named);
+        .hasMessageContaining(roleName);
 
     assertThat(privileges()).as("no privileges were changed").isEqualTo(before);
   }

@@ -208,11 +208,11 @@ class InvalidInputTest {
     }
   }
 
-  private void assertUnavailable(DataSource source, String observed) {
+  private void assertUnavailable(DataSource source, String expectedDetail) {
     assertThatThrownBy(() -> WorkStore.of(source).check())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR103")
-        .hasMessageContaining(observed)
+        .hasMessageContaining(expectedDetail)
         .hasMessageContaining("Check the JDBC URL")
         .hasMessageNotContaining("server text")
         .hasCauseInstanceOf(Exception.class);
@@ -236,7 +236,7 @@ class InvalidInputTest {
       public Connection getConnection() throws SQLException {
         Connection real = database.superuser().getConnection();
         DatabaseMetaData metaData = real.getMetaData();
-        DatabaseMetaData claimed =
+        DatabaseMetaData fakeMetaData =
             (DatabaseMetaData)
                 proxy(
                     DatabaseMetaData.class,
@@ -249,7 +249,7 @@ class InvalidInputTest {
                 Connection.class,
                 (p, method, arguments) ->
                     method.getName().equals("getMetaData")
-                        ? claimed
+                        ? fakeMetaData
                         : method.invoke(real, arguments));
       }
 

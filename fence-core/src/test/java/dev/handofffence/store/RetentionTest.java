@@ -43,7 +43,7 @@ class RetentionTest {
 
   private static final RetentionPolicy POLICY =
       RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(365));
-  private static final WorkContract<String, String> DEFINITION =
+  private static final WorkContract<String, String> CONTRACT =
       OperatorFixture.definition(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
   @AutoClose private final OperatorFixture fixture = new OperatorFixture();
@@ -53,10 +53,10 @@ class RetentionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void finishedJob_isPurgedAfterItsTtl(Stage at) {
-    UUID old = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void finishedJob_isPurgedAfterItsTtl(Stage stage) {
+    UUID old = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
-    UUID recent = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID recent = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
 
     RetentionResult result = run();
 
@@ -70,8 +70,8 @@ class RetentionTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void unfinishedJob_isNeverPurged(Stage at) {
-    UUID work = fixture.jobAt(at, scope, ProviderSafety.PROVIDER_KEYED);
+  void unfinishedJob_isNeverPurged(Stage stage) {
+    UUID work = fixture.jobAt(stage, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(10_000));
     String before = fixture.store.snapshotOf(work);
 
@@ -116,7 +116,7 @@ class RetentionTest {
   @Test
   void keyOfAPurgedJob_isADuplicateUntilTheKeyExpires() {
     WorkQueue queue = fixture.store.queue().scope(scope);
-    var request = DEFINITION.request("k-1", "a note");
+    var request = CONTRACT.request("k-1", "a note");
     UUID first = queue.enqueueAndCommit(request).workId();
     fixture.advanceTo(Stage.SUCCEEDED, scope, first);
     clock.advance(Duration.ofDays(364));
@@ -128,7 +128,7 @@ class RetentionTest {
     assertThat(again.isDuplicate()).isTrue();
     assertThat(again.state()).isEqualTo(WorkState.SUCCEEDED);
     assertThat(fixture.find(scope, first).orElseThrow().work().isPurged()).isTrue();
-    assertThatThrownBy(() -> queue.enqueueAndCommit(DEFINITION.request("k-1", "another note")))
+    assertThatThrownBy(() -> queue.enqueueAndCommit(CONTRACT.request("k-1", "another note")))
         .hasMessageContaining(Problem.IDEMPOTENCY_CONFLICT.code());
 
     clock.advance(Duration.ofDays(2));
@@ -140,18 +140,18 @@ class RetentionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "CANCELED"})
-  void keyTtl_startsWhenTheJobFinishes(Stage at) {
+  void keyTtl_startsWhenTheJobFinishes(Stage stage) {
     WorkQueue queue = fixture.store.queue().scope(scope);
-    var request = DEFINITION.request("k-1", "a note");
+    var request = CONTRACT.request("k-1", "a note");
     RetentionPolicy shortest = RetentionPolicy.of(Duration.ofHours(1), Duration.ofDays(7));
     queue.enqueueAndCommit(request);
     clock.advance(Duration.ofHours(20));
-    if (at == Stage.CANCELED) {
-      queue.cancel(DEFINITION, "k-1");
+    if (stage == Stage.CANCELED) {
+      queue.cancel(CONTRACT, "k-1");
     }
     fixture
         .store
-        .worker(DEFINITION, work -> WorkExit.succeeded("x"))
+        .worker(CONTRACT, work -> WorkExit.succeeded("x"))
         .runOnce(1, Duration.ofMinutes(5));
     clock.advance(Duration.ofDays(7).minusHours(1));
 
@@ -166,7 +166,7 @@ class RetentionTest {
   void purge_removesHeadersAndOperatorReasons() {
     UUID work =
         fixture.store.enqueue(
-            scope, DEFINITION, request -> request.header("user", "anna@example.com"));
+            scope, CONTRACT, request -> request.header("user", "anna@example.com"));
     assertChangedOne(
         fixture
             .operator()
@@ -182,8 +182,8 @@ class RetentionTest {
   void scopeLargerThanOneBatch_isPurgedCompletely() {
     WorkQueue queue = fixture.store.queue().scope(scope);
     queue.enqueueAllAndCommit(
-        IntStream.range(0, 1_000).mapToObj(i -> DEFINITION.request("k-" + i, "a note")).toList());
-    queue.enqueueAndCommit(DEFINITION.request("last", "a note"));
+        IntStream.range(0, 1_000).mapToObj(i -> CONTRACT.request("k-" + i, "a note")).toList());
+    queue.enqueueAndCommit(CONTRACT.request("last", "a note"));
     fixture.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
     clock.advance(Duration.ofDays(366));
 
@@ -213,26 +213,25 @@ class RetentionTest {
   @Test
   void operatorCommand_isKeptForTheKeyTtl() {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    AuditInfo decision = TICKET.commandId("INC-1");
-    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), decision));
+    AuditInfo audit = TICKET.commandId("INC-1");
+    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), audit));
     clock.advance(Duration.ofDays(100));
     assertThat(run().removedWork()).isEqualTo(1);
 
-    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), decision));
+    assertChangedOne(fixture.operator().cancel(jobFilter(scope, work), audit));
 
     clock.advance(Duration.ofDays(300));
     assertThat(run().removedCommands()).isEqualTo(1);
-    assertThat(fixture.operator().cancel(jobFilter(scope, work), decision))
-        .hasToString("0 changed");
+    assertThat(fixture.operator().cancel(jobFilter(scope, work), audit)).hasToString("0 changed");
   }
 
   @Test
   void inactiveWorker_isPurgedUnlessItHoldsALease() {
     UUID work = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
-    UUID inactive = worker("31 days", "gen_random_uuid()");
-    UUID recent = worker("29 days", "gen_random_uuid()");
+    UUID inactive = insertWorker("31 days", "gen_random_uuid()");
+    UUID recent = insertWorker("29 days", "gen_random_uuid()");
     UUID owner =
-        worker(
+        insertWorker(
             "31 days", "(SELECT lease_owner FROM durable.dispatch WHERE work_id = '" + work + "')");
 
     assertThat(run().removedWorkers()).isEqualTo(1);
@@ -248,7 +247,7 @@ class RetentionTest {
 
   @Test
   void workerWithAConcurrentHeartbeat_isKept() throws Exception {
-    UUID back = worker("31 days", "gen_random_uuid()");
+    UUID workerId = insertWorker("31 days", "gen_random_uuid()");
     try (Connection heartbeat = fixture.store.database.superuser().getConnection();
         var statement = heartbeat.createStatement()) {
       heartbeat.setAutoCommit(false);
@@ -259,7 +258,7 @@ class RetentionTest {
 
       assertThat(run.result().removedWorkers()).isZero();
     }
-    assertThat(workers()).isEqualTo(back.toString());
+    assertThat(workers()).isEqualTo(workerId.toString());
   }
 
   @Test
@@ -279,9 +278,9 @@ class RetentionTest {
   @Test
   void purgeThatRunsOutOfTime_resumesOnTheNextCall() {
     List<String> scopes = List.of("a", "b", "c");
-    for (String each : scopes) {
+    for (String tenant : scopes) {
       for (int i = 0; i < 3; i++) {
-        fixture.jobAt(Stage.FAILED, each, ProviderSafety.PROVIDER_KEYED);
+        fixture.jobAt(Stage.FAILED, tenant, ProviderSafety.PROVIDER_KEYED);
       }
     }
     clock.advance(Duration.ofDays(31));
@@ -306,12 +305,13 @@ class RetentionTest {
 
   @Test
   void lockedJob_isSkipped() throws SQLException {
-    UUID held = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID locked = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID free = fixture.jobAt(Stage.FAILED, scope, ProviderSafety.PROVIDER_KEYED);
     clock.advance(Duration.ofDays(31));
     try (CallerSession other = CallerSession.open(fixture.store.database)) {
       other.execute(fixture.setScopeSql(scope));
-      other.execute("SELECT 1 FROM durable.work WHERE work_id = '" + held + "' FOR NO KEY UPDATE");
+      other.execute(
+          "SELECT 1 FROM durable.work WHERE work_id = '" + locked + "' FOR NO KEY UPDATE");
 
       assertThat(run().removedWork()).isEqualTo(1);
       assertThat(fixture.find(scope, free).orElseThrow().work().isPurged()).isTrue();
@@ -386,14 +386,14 @@ class RetentionTest {
   }
 
   /** Inserts a worker whose last heartbeat has the given age. */
-  private UUID worker(String ago, String id) {
+  private UUID insertWorker(String heartbeatAge, String id) {
     return UUID.fromString(
         fixture.store.database.queryValue(
             """
             INSERT INTO durable.worker (worker_id, display_name, epoch, heartbeat_at)
             VALUES (%s, 'inactive', gen_random_uuid(), now() - interval '%s') RETURNING worker_id
             """
-                .formatted(id, ago)));
+                .formatted(id, heartbeatAge)));
   }
 
   private String workers() {

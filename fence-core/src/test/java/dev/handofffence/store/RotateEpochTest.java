@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 class RotateEpochTest {
-  private static final String SHARE_EPOCH =
+  private static final String LOCK_EPOCH_SHARED =
       "SELECT pg_advisory_xact_lock_shared(7521414230330205697)";
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
@@ -74,7 +74,7 @@ class RotateEpochTest {
       assertThatThrownBy(rotation::join).hasMessageContaining("DUR108");
     }
     assertThat(store.epoch()).contains(winner);
-    assertThat(activations()).isEqualTo("1");
+    assertThat(epochCount()).isEqualTo("1");
   }
 
   @Test
@@ -91,7 +91,7 @@ class RotateEpochTest {
       WorkQueue.of(database.runtime())
           .in(enqueueing)
           .enqueue(Store.request(Store.definition(ProviderSafety.IDEMPOTENT)));
-      other.execute(SHARE_EPOCH);
+      other.execute(LOCK_EPOCH_SHARED);
       List<Integer> pids =
           Stream.of(enqueueing.unwrap(PGConnection.class).getBackendPID(), other.backend())
               .sorted()
@@ -102,18 +102,20 @@ class RotateEpochTest {
           .hasMessageContainingAll("DUR406", pids.toString(), "nothing was changed");
     }
     assertThat(store.epoch()).contains(active);
-    assertThat(activations()).isEqualTo("1");
+    assertThat(epochCount()).isEqualTo("1");
   }
 
   @Test
   void rotation_waitsForAnOpenTransactionWithoutStarvingOthers() throws SQLException {
     try (CallerSession handoff = CallerSession.open(database)) {
-      handoff.execute(SHARE_EPOCH);
+      handoff.execute(LOCK_EPOCH_SHARED);
       CompletableFuture<UUID> rotation = Background.supply(this::rotate);
       Waits.untilWaiting(database, 1);
 
       for (int renewal = 0; renewal < 5; renewal++) {
-        assertThat(SqlProbe.of(database.runtime(), "SET LOCAL lock_timeout = '5min'", SHARE_EPOCH))
+        assertThat(
+                SqlProbe.of(
+                    database.runtime(), "SET LOCAL lock_timeout = '5min'", LOCK_EPOCH_SHARED))
             .isEqualTo(SqlProbe.OK);
       }
       assertThat(rotation).isNotDone();
@@ -134,7 +136,7 @@ class RotateEpochTest {
     database.execute("UPDATE durable.store SET schema_version = 9, min_writer_version = 9");
 
     assertThatThrownBy(this::rotate).hasMessageContaining("DUR402");
-    assertThat(activations()).isEqualTo("1");
+    assertThat(epochCount()).isEqualTo("1");
   }
 
   @Test
@@ -152,14 +154,14 @@ class RotateEpochTest {
         .hasMessageContainingAll("DUR100", "lockTimeout");
 
     store.rotateEpoch("a".repeat(200), "b".repeat(2000), Duration.ofDays(1));
-    assertThat(activations()).isEqualTo("2");
+    assertThat(epochCount()).isEqualTo("2");
   }
 
   private UUID rotate() {
     return store.rotateEpoch("deployer", "restored", Duration.ofHours(1));
   }
 
-  private String activations() {
+  private String epochCount() {
     return database.queryValue("SELECT count(*) FROM durable.epoch");
   }
 }

@@ -50,13 +50,13 @@ class TombstoneTest {
 
   @ParameterizedTest
   @EnumSource(names = {"SUCCEEDED", "FAILED", "CANCELED"})
-  void purgedJob_keepsItsStateAndCannotRunAgain(Stage at) {
+  void purgedJob_keepsItsStateAndCannotRunAgain(Stage stage) {
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "a note")).workId();
-    fixture.advanceTo(at, Store.SCOPE, id);
+    fixture.advanceTo(stage, Store.SCOPE, id);
     purgeAfter(Duration.ofDays(2));
 
     Work<String, String> found = queue.find(CHARGE, "order-1").orElseThrow();
-    assertThat(found.state()).hasToString(at.name());
+    assertThat(found.state()).hasToString(stage.name());
     assertThat(found.isPurged()).isTrue();
     assertThat(found.result()).isEmpty();
     assertThatThrownBy(found::payload).hasMessageContaining("DUR426");

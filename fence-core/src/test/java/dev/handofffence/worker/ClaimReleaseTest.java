@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class ClaimReleaseTest {
 
-  private static final int FAST = 40;
+  private static final int FAST_JOBS = 40;
   private static final int SLOTS = 2;
 
   private final Store store = new Store();
@@ -44,7 +44,7 @@ class ClaimReleaseTest {
 
   @Test
   void slowExecutors_causePrefetchedClaimsToBeReleased() {
-    enqueue(3 * FAST);
+    enqueue(3 * FAST_JOBS);
     try (Worker worker = builder.start()) {
       awaitPrefetchedClaimsReleased();
 
@@ -57,7 +57,7 @@ class ClaimReleaseTest {
   /** The release must not wait for the next poll. */
   @Test
   void emptyQueue_doesNotDelayTheRelease() {
-    enqueue(FAST + SLOTS + 3);
+    enqueue(FAST_JOBS + SLOTS + 3);
     try (Worker worker = builder.pollInterval(WorkerFixture.NEVER, WorkerFixture.NEVER).start()) {
       awaitPrefetchedClaimsReleased();
       mayFinish.countDown();
@@ -67,9 +67,9 @@ class ClaimReleaseTest {
 
   @Test
   void workerThatStops_leavesNothingClaimed() {
-    enqueue(3 * FAST);
+    enqueue(3 * FAST_JOBS);
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(() -> started.get() == FAST + SLOTS);
+      WorkerFixture.until(() -> started.get() == FAST_JOBS + SLOTS);
       mayFinish.countDown();
       assertThat(worker.drain(WorkerFixture.TIMEOUT)).isTrue();
     }
@@ -78,7 +78,7 @@ class ClaimReleaseTest {
   }
 
   private WorkExit<String> run() throws InterruptedException {
-    if (started.incrementAndGet() > FAST) {
+    if (started.incrementAndGet() > FAST_JOBS) {
       mayFinish.await();
     }
     return WorkExit.succeeded("sent");
@@ -89,7 +89,7 @@ class ClaimReleaseTest {
   }
 
   private void awaitPrefetchedClaimsReleased() {
-    WorkerFixture.until(() -> started.get() == FAST + SLOTS);
+    WorkerFixture.until(() -> started.get() == FAST_JOBS + SLOTS);
     WorkerFixture.until(() -> count("lease_owner IS NOT NULL").equals(String.valueOf(SLOTS)));
   }
 

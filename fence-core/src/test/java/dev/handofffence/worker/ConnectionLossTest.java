@@ -112,9 +112,9 @@ class ConnectionLossTest {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-        WireFault discovery = proxy.cut(WirePoint.before(sql -> sql.contains("with recursive")));
+        WireFault poll = proxy.cut(WirePoint.before(sql -> sql.contains("with recursive")));
         WireFault heartbeat = proxy.cut(WirePoint.after("LISTEN durable_work"));
-        WorkerFixture.until(() -> discovery.isReached() && heartbeat.isReached());
+        WorkerFixture.until(() -> poll.isReached() && heartbeat.isReached());
 
         WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
@@ -130,9 +130,8 @@ class ConnectionLossTest {
       Worker.Builder builder = newWorker(proxy);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-        try (WireFault silence =
-            proxy.hold(WirePoint.after(sql -> sql.contains("with recursive")))) {
-          silence.awaitReached();
+        try (WireFault stall = proxy.hold(WirePoint.after(sql -> sql.contains("with recursive")))) {
+          stall.awaitReached();
           WorkerFixture.untilSucceeded(store, store.enqueue(contract));
         }
         WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
@@ -140,9 +139,9 @@ class ConnectionLossTest {
     }
   }
 
-  private void assertRunsAfter(Worker worker, Runnable loss) {
+  private void assertRunsAfter(Worker worker, Runnable disconnect) {
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
-    loss.run();
+    disconnect.run();
     WorkerFixture.untilSucceeded(store, store.enqueue(contract));
     WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
     // Each loop reports the lost session until its own next iteration.
@@ -155,9 +154,9 @@ class ConnectionLossTest {
         store.database.through(proxy, DurableDatabase.DISPATCHER));
   }
 
-  private Worker.Builder newWorker(DataSource builder, DataSource dispatcher) {
+  private Worker.Builder newWorker(DataSource runtime, DataSource dispatcher) {
     return store
-        .builder(builder)
+        .builder(runtime)
         .dispatcher(dispatcher)
         .register(Body.executor(contract, WorkerFixture.succeeding()));
   }

@@ -68,11 +68,11 @@ class ContractTest {
   void otherVersion_isLeftToOtherWorkers() {
     WorkContract<String, String> older = Store.definition(ProviderSafety.IDEMPOTENT);
     WorkContract<String, String> newer = older.version(2);
-    Worker.Builder oldRuntime = store.worker(older, SENDS);
+    Worker.Builder oldWorker = store.worker(older, SENDS);
     UUID newWork = store.enqueue(newer);
     UUID oldWork = store.enqueue(older);
 
-    oldRuntime.runOnce(8, Duration.ofMinutes(5));
+    oldWorker.runOnce(8, Duration.ofMinutes(5));
 
     assertThat(store.state(oldWork)).isEqualTo("succeeded");
     assertThat(store.state(newWork)).isEqualTo("ready");
@@ -80,20 +80,20 @@ class ContractTest {
 
   @Test
   void undecodablePayload_isLeftToOtherWorkers() {
-    WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(good);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
 
-    runWith(good, new UndecodableCodec("text"));
+    runWith(contract, new UndecodableCodec("text"));
 
     assertLeftToOthers(work, "payload_undecodable");
   }
 
   @Test
   void payloadOfAnotherFormat_isLeftToOtherWorkers() {
-    WorkContract<String, String> good = Store.definition(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(good);
+    WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
 
-    runWith(good, new UndecodableCodec("other"));
+    runWith(contract, new UndecodableCodec("other"));
 
     assertLeftToOthers(work, "payload_format_unknown");
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class InterruptedTest {
 
   @AutoClose private final Store store = new Store();
-  private final WorkContract<String, String> definition =
+  private final WorkContract<String, String> defaultContract =
       Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
 
   @Test
@@ -28,7 +28,7 @@ class InterruptedTest {
 
     UUID work =
         run(
-            given -> {
+            context -> {
               throw new InterruptedException("in the middle of a call");
             },
             interrupted);
@@ -43,23 +43,23 @@ class InterruptedTest {
     AtomicBoolean unused = new AtomicBoolean();
     WorkContract<String, String> interrupted =
         WorkContract.of(
-            definition.name(),
+            defaultContract.name(),
             new InterruptedCodec(),
             WorkerFixture.TEXT,
-            definition.providerSafety());
+            defaultContract.providerSafety());
 
-    UUID work = run(interrupted, given -> WorkExit.succeeded("sent"), unused);
+    UUID work = run(interrupted, context -> WorkExit.succeeded("sent"), unused);
 
     assertThat(store.history(work)).endsWith("no_effect:interrupted_before_start");
     assertThat(store.state(work)).isEqualTo("ready");
-    run(given -> WorkExit.succeeded("sent"), unused);
+    run(context -> WorkExit.succeeded("sent"), unused);
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
   @Test
   @SuppressWarnings("NullAway") // simulates an application without null checking
   void executorWithoutAnExit_isAmbiguous() {
-    UUID work = run(given -> null, new AtomicBoolean());
+    UUID work = run(context -> null, new AtomicBoolean());
 
     assertThat(store.history(work)).endsWith("suspended:no_exit");
   }
@@ -83,14 +83,12 @@ class InterruptedTest {
     }
   }
 
-  private UUID run(Body<String, String> executors, AtomicBoolean interrupted) {
-    return run(definition, executors, interrupted);
+  private UUID run(Body<String, String> body, AtomicBoolean interrupted) {
+    return run(defaultContract, body, interrupted);
   }
 
   private UUID run(
-      WorkContract<String, String> contract,
-      Body<String, String> executors,
-      AtomicBoolean interrupted) {
+      WorkContract<String, String> contract, Body<String, String> body, AtomicBoolean interrupted) {
     Worker.Builder worker =
         store
             .builder()
@@ -102,14 +100,14 @@ class InterruptedTest {
                               interrupted.set(Thread.currentThread().isInterrupted());
                             })
                         .start())
-            .register(Body.executor(contract, executors));
-    UUID work = enqueued();
+            .register(Body.executor(contract, body));
+    UUID work = findOrEnqueueJob();
     worker.runOnce(1, Duration.ofMinutes(5));
     return work;
   }
 
-  private UUID enqueued() {
+  private UUID findOrEnqueueJob() {
     String waiting = store.database.queryValue("SELECT min(work_id::text) FROM durable.dispatch");
-    return waiting.equals("null") ? store.enqueue(definition) : UUID.fromString(waiting);
+    return waiting.equals("null") ? store.enqueue(defaultContract) : UUID.fromString(waiting);
   }
 }

@@ -36,8 +36,8 @@ class OlderVersionTest {
 
   @Test
   void addedResultType_isIgnoredForOldJobs() {
-    WorkContract<String, Void> old = first("got-a-result", Void.class);
-    WorkContract<String, String> newer = second("got-a-result", String.class);
+    WorkContract<String, Void> old = version1("got-a-result", Void.class);
+    WorkContract<String, String> newer = version2("got-a-result", String.class);
     enqueue(old);
 
     store
@@ -52,8 +52,8 @@ class OlderVersionTest {
 
   @Test
   void changedResultFormat_leavesOldJobsToOtherWorkers() {
-    WorkContract<String, String> old = first("other-result", String.class);
-    WorkContract<String, Receipt> newer = second("other-result", Receipt.class);
+    WorkContract<String, String> old = version1("other-result", String.class);
+    WorkContract<String, Receipt> newer = version2("other-result", Receipt.class);
     enqueue(old);
 
     store
@@ -65,8 +65,8 @@ class OlderVersionTest {
 
   @Test
   void reconciler_resolvesOldJobs() {
-    WorkContract<String, String> old = first("reconciled", String.class);
-    WorkContract<String, String> newer = second("reconciled", String.class);
+    WorkContract<String, String> old = version1("reconciled", String.class);
+    WorkContract<String, String> newer = version2("reconciled", String.class);
     UUID work = enqueue(old);
     Worker.Builder worker =
         store
@@ -84,12 +84,12 @@ class OlderVersionTest {
     assertThat(find(newer).result()).isEqualTo(Optional.of("found upgraded a note"));
   }
 
-  private static <R> WorkContract<String, R> first(String name, Class<R> result) {
+  private static <R> WorkContract<String, R> version1(String name, Class<R> result) {
     return WorkContract.of(name, String.class, result, ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 
-  private static <R> WorkContract<String, R> second(String name, Class<R> result) {
-    return first(name, result).version(2).upgrade(1, String.class, old -> "upgraded " + old);
+  private static <R> WorkContract<String, R> version2(String name, Class<R> result) {
+    return version1(name, result).version(2).upgrade(1, String.class, old -> "upgraded " + old);
   }
 
   private static UUID enqueue(WorkContract<String, ?> old) {

@@ -47,7 +47,7 @@ class OutcomeRecordingTest {
         store.worker(
             contract,
             work -> {
-              throw new Undescribable();
+              throw new UndescribableException();
             });
     UUID work = store.enqueue(contract);
 
@@ -67,7 +67,7 @@ class OutcomeRecordingTest {
             .threadPool(
                 task -> {
                   if (rejected.compareAndSet(false, true)) {
-                    throw new Undescribable();
+                    throw new UndescribableException();
                   }
                   task.run();
                 })
@@ -88,8 +88,8 @@ class OutcomeRecordingTest {
     Worker.Builder builder =
         store.builder().concurrency(8).register(Body.executor(contract, finishingTogether(8)));
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
-    UUID culprit = jobs.get(3);
-    refuse("NEW.work_id = '" + culprit + "'", sqlState);
+    UUID failingJob = jobs.get(3);
+    rejectOutcomes("NEW.work_id = '" + failingJob + "'", sqlState);
 
     CompletableFuture<RunResult> run =
         Background.supply(() -> builder.runOnce(8, Duration.ofMinutes(5)));
@@ -98,9 +98,9 @@ class OutcomeRecordingTest {
         .untilAsserted(
             () ->
                 assertThat(jobs)
-                    .filteredOn(w -> !w.equals(culprit))
+                    .filteredOn(w -> !w.equals(failingJob))
                     .allMatch(w -> store.state(w).equals("succeeded")));
-    assertThat(store.state(culprit)).isEqualTo("leased");
+    assertThat(store.state(failingJob)).isEqualTo("leased");
 
     stopRejecting();
     assertThat(run.get().succeeded()).isEqualTo(8);
@@ -109,16 +109,16 @@ class OutcomeRecordingTest {
   @Test
   void rejectedOutcome_doesNotStopClaiming() {
     var contract = Store.definition(ProviderSafety.IDEMPOTENT);
-    UUID culprit = store.enqueue(contract);
-    refuse("NEW.work_id = '" + culprit + "'", "P0001");
+    UUID failingJob = store.enqueue(contract);
+    rejectOutcomes("NEW.work_id = '" + failingJob + "'", "P0001");
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(() -> refusals() >= 6);
+      WorkerFixture.until(() -> rejectionCount() >= 6);
 
       List<UUID> others = IntStream.range(0, 3).mapToObj(n -> store.enqueue(contract)).toList();
       others.forEach(work -> WorkerFixture.untilSucceeded(store, work));
 
-      assertThat(store.state(culprit)).isEqualTo("leased");
+      assertThat(store.state(failingJob)).isEqualTo("leased");
       stopRejecting();
       WorkerFixture.until(() -> worker.health().running() == 0);
     }
@@ -131,26 +131,26 @@ class OutcomeRecordingTest {
     Worker.Builder builder =
         store.builder().concurrency(210).register(Body.executor(contract, finishingTogether(210)));
     IntStream.range(0, 210).forEach(n -> store.enqueue(contract));
-    refuse("true", "57P01");
+    rejectOutcomes("true", "57P01");
 
     CompletableFuture<RunResult> run =
         Background.supply(() -> builder.runOnce(210, Duration.ofMinutes(5)));
-    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> refusals() >= 2);
+    Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> rejectionCount() >= 2);
 
     stopRejecting();
     assertThat(run.get().succeeded()).isEqualTo(210);
   }
 
   private static Body<String, String> finishingTogether(int jobs) {
-    CyclicBarrier all = new CyclicBarrier(jobs);
+    CyclicBarrier barrier = new CyclicBarrier(jobs);
     return work -> {
-      all.await();
+      barrier.await();
       return WorkExit.succeeded("sent");
     };
   }
 
   /** Counts rejections with a sequence, which survives rollbacks. */
-  private void refuse(String condition, String sqlState) {
+  private void rejectOutcomes(String condition, String sqlState) {
     store.database.execute(
         """
         CREATE SEQUENCE public.refusal;
@@ -165,7 +165,7 @@ class OutcomeRecordingTest {
             .formatted(sqlState, condition));
   }
 
-  private int refusals() {
+  private int rejectionCount() {
     return Integer.parseInt(
         store.database.queryValue(
             "SELECT CASE WHEN is_called THEN last_value ELSE 0 END FROM public.refusal"));
@@ -175,7 +175,7 @@ class OutcomeRecordingTest {
     store.database.execute("DROP TRIGGER refuse ON durable.permit");
   }
 
-  private static final class Undescribable extends RuntimeException {
+  private static final class UndescribableException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 

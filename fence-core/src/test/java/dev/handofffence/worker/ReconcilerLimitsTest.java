@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class ReconcilerLimitsTest {
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration SHORT_LEASE = Duration.ofSeconds(1);
 
   private static final Body<String, String> RETURNS_AMBIGUOUS = work -> WorkExit.ambiguous("lost");
 
@@ -50,23 +50,23 @@ class ReconcilerLimitsTest {
 
   @Test
   void unresponsiveProvider_doesNotBlockOtherJobs() throws Exception {
-    WorkContract<String, String> silent = reconciled();
+    WorkContract<String, String> unresponsive = newContract();
     WorkContract<String, String> other = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder builder =
         store
             .builder()
             .concurrency(2)
-            .register(Body.executor(silent, RETURNS_AMBIGUOUS, hanging()))
+            .register(Body.executor(unresponsive, RETURNS_AMBIGUOUS, hanging()))
             .register(Body.executor(other, WorkerFixture.succeeding()));
     for (int i = 0; i < 4; i++) {
-      ambiguousJob(silent);
+      ambiguousJob(unresponsive);
     }
     try (Worker worker = builder.start()) {
       Waits.until(store.database, "SELECT max(reconcile_count) = 1 FROM durable.dispatch");
 
       UUID work = store.enqueue(other);
 
-      Waits.until(store.database, hasSucceeded(work));
+      Waits.until(store.database, hasSucceededSql(work));
       WorkerFixture.until(
           () -> worker.health().running() == reconcileCount.get()); // health lags the commit
       mayReturn.countDown();
@@ -75,7 +75,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void runningReconciler_isNotCalledAgainForTheSameJob() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, hanging());
     UUID work = ambiguousJob(contract);
     CompletableFuture<RunResult> first =
@@ -94,7 +94,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void reconciler_isCanceledAfterTheLeaseDuration() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     CountDownLatch notified = new CountDownLatch(1);
     Worker.Builder builder =
         newWorker(
@@ -149,13 +149,13 @@ class ReconcilerLimitsTest {
 
   @Test
   void floodedScope_doesNotStarveReconciliation() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, returning(Evidence.unknown()));
     for (int i = 0; i < 30; i++) {
       ambiguousJob(contract);
     }
-    String quiet = "tenant-b";
-    UUID work = store.enqueue(quiet, contract, request -> request);
+    String otherScope = "tenant-b";
+    UUID work = store.enqueue(otherScope, contract, request -> request);
     store.worker(contract, RETURNS_AMBIGUOUS).runOnce(100, Duration.ofMinutes(5));
     makeDue(work);
 
@@ -166,7 +166,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void oneRun_reconcilesAllJobsOfAScope() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     for (int i = 0; i < 10; i++) {
       ambiguousJob(contract);
@@ -177,7 +177,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void lockedJob_isSkipped() throws SQLException {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     UUID locked = ambiguousJob(contract);
     UUID free = ambiguousJob(contract);
@@ -194,7 +194,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void workerOfAnOldEpoch_changesNothing() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder old = newWorker(contract, returning(Evidence.applied(null)));
     UUID work = ambiguousJob(contract);
     store.rotateEpoch();
@@ -207,7 +207,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void releasedJob_isReconciledInTheNewEpoch() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     UUID work = ambiguousJob(contract);
     store.rotateEpoch();
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
@@ -222,7 +222,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void checkedExceptionFromThreadPool_leaksNoSlot() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
 
     UUID work = ambiguousJob(contract);
     Worker.Builder builder =
@@ -230,7 +230,7 @@ class ReconcilerLimitsTest {
             .builder()
             .threadPool(
                 task -> {
-                  throw ReconcilerLimitsTest.<Error>sneaky(new IOException("full"));
+                  throw ReconcilerLimitsTest.<Error>sneakyThrow(new IOException("full"));
                 })
             .register(
                 Body.executor(contract, RETURNS_AMBIGUOUS, returning(Evidence.applied(null))));
@@ -243,7 +243,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void close_abandonsAStuckReconciler() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, hanging());
     ambiguousJob(contract);
     Worker worker = builder.drainTimeout(Duration.ZERO).stopTimeout(Duration.ofMillis(300)).start();
@@ -252,10 +252,10 @@ class ReconcilerLimitsTest {
     assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
   }
 
-  private WorkContract<String, String> reconciled() {
+  private WorkContract<String, String> newContract() {
     return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.SHORT_BACKOFF)
         .timeout(Duration.ofMinutes(1))
-        .leaseDuration(SHORT);
+        .leaseDuration(SHORT_LEASE);
   }
 
   private WorkReconciler<String, String> hanging() {
@@ -266,8 +266,8 @@ class ReconcilerLimitsTest {
     };
   }
 
-  private static WorkReconciler<String, String> returning(Evidence<String> answer) {
-    return (work, token) -> answer;
+  private static WorkReconciler<String, String> returning(Evidence<String> evidence) {
+    return (work, token) -> evidence;
   }
 
   private Worker.Builder newWorker(
@@ -287,7 +287,7 @@ class ReconcilerLimitsTest {
     store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
   }
 
-  private static String hasSucceeded(UUID work) {
+  private static String hasSucceededSql(UUID work) {
     return "SELECT state = 'succeeded' FROM durable.work_state WHERE work_id = '" + work + "'";
   }
 
@@ -295,7 +295,7 @@ class ReconcilerLimitsTest {
     "unchecked",
     "TypeParameterUnusedInFormals"
   }) // throws an undeclared checked exception
-  private static <E extends Throwable> E sneaky(Throwable thrown) throws E {
+  private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }
 }

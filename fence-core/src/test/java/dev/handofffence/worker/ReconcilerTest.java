@@ -48,7 +48,7 @@ class ReconcilerTest {
 
   @Test
   void applied_succeedsWithTheProvidersResult() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("no. 7"));
     UUID work = ambiguousJob(builder, contract);
 
@@ -69,7 +69,7 @@ class ReconcilerTest {
 
   @Test
   void appliedWithoutAResult_succeeds() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     UUID work = ambiguousJob(builder, contract);
 
@@ -80,7 +80,7 @@ class ReconcilerTest {
 
   @Test
   void notApplied_isRetried() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
     UUID work = ambiguousJob(builder, contract);
 
@@ -109,7 +109,7 @@ class ReconcilerTest {
 
   @Test
   void notApplied_completesAPendingCancellation() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
     UUID work = ambiguousJob(builder, contract);
     assertChangedOne(store.operator().cancel(jobFilter(Store.SCOPE, work), TICKET));
@@ -121,7 +121,7 @@ class ReconcilerTest {
 
   @Test
   void unknown_isReconciledAgainLater() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.unknown());
     UUID work = ambiguousJob(builder, contract);
 
@@ -138,7 +138,7 @@ class ReconcilerTest {
 
   @Test
   void failingReconciler_changesNothing() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder =
         newWorker(
             contract,
@@ -155,7 +155,7 @@ class ReconcilerTest {
 
   @Test
   void reconciler_receivesProviderKeyAttemptAndPayload() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     List<String> sent = new CopyOnWriteArrayList<>();
     List<String> reconciled = new CopyOnWriteArrayList<>();
     Worker.Builder builder =
@@ -182,7 +182,7 @@ class ReconcilerTest {
 
   @Test
   void evidence_isDiscardedAfterAConcurrentResolution() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     UUID[] work = new UUID[1];
     Worker.Builder builder =
         newWorker(
@@ -206,7 +206,7 @@ class ReconcilerTest {
 
   @Test
   void twoWorkers_reconcileOnce() throws InterruptedException {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     CountDownLatch reconciling = new CountDownLatch(1);
     CountDownLatch mayReturn = new CountDownLatch(1);
     Worker.Builder first =
@@ -232,7 +232,7 @@ class ReconcilerTest {
 
   @Test
   void lostLease_isReconciled() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied("found"));
     UUID work = store.enqueue(contract);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
@@ -248,7 +248,7 @@ class ReconcilerTest {
 
   @Test
   void jobOfAnOlderEpoch_waitsForItsRelease() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     UUID work = ambiguousJob(builder, contract);
     store.change("dispatch", work, "epoch_no = 0");
@@ -293,7 +293,7 @@ class ReconcilerTest {
 
   @Test
   void contractWithoutReconciler_isNotDiscovered() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = store.worker(contract, RETURNS_AMBIGUOUS);
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
@@ -305,7 +305,7 @@ class ReconcilerTest {
 
   @Test
   void canceledRun_callsNoReconciler() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     ambiguousJob(builder, contract);
     CancellationSource cancelled = new CancellationSource();
@@ -318,7 +318,7 @@ class ReconcilerTest {
 
   @Test
   void history_recordsTheActor() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     UUID work = ambiguousJob(builder, contract);
 
@@ -335,7 +335,7 @@ class ReconcilerTest {
 
   @Test
   void firstReconciliation_isDelayed() {
-    WorkContract<String, String> contract = reconciled();
+    WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.applied(null));
     UUID work = store.enqueue(contract);
     builder.runOnce(100, Duration.ofMinutes(5));
@@ -367,7 +367,7 @@ class ReconcilerTest {
     assertThat(store.history(work)).contains("reconcile:succeeded");
   }
 
-  private static WorkContract<String, String> reconciled() {
+  private static WorkContract<String, String> newContract() {
     return Store.definition(ProviderSafety.RECONCILE_BEFORE_RETRY);
   }
 

@@ -40,7 +40,7 @@ class RecoveryTest {
   void repeatableJob_isSentAgainWithTheSameKey(ProviderSafety safety) {
     WorkContract<String, String> contract = Store.definition(safety);
     Worker.Builder worker = newWorker(contract);
-    UUID work = lost(contract);
+    UUID work = jobWithLostLease(contract);
     UUID key = store.operator().list(WorkFilter.byId(work), 1).get(0).providerKey();
 
     WorkerFixture.until(() -> worker.runOnce(8, Duration.ofMinutes(5)).succeeded() == 1);
@@ -56,7 +56,7 @@ class RecoveryTest {
   })
   void unrepeatableJob_isSuspended(ProviderSafety safety, String state) {
     WorkContract<String, String> contract = Store.definition(safety);
-    UUID work = lost(contract);
+    UUID work = jobWithLostLease(contract);
 
     assertThat(newWorker(contract).runOnce(8, Duration.ofMinutes(5)).suspended()).isEqualTo(1);
 
@@ -65,7 +65,7 @@ class RecoveryTest {
     assertThat(sent).isEmpty();
   }
 
-  private static UUID lost(WorkContract<String, String> contract) {
+  private static UUID jobWithLostLease(WorkContract<String, String> contract) {
     UUID work = store.enqueue(contract);
     store.lease(Store.SCOPE, work, UUID.randomUUID());
     store.expireLease(work);

@@ -38,7 +38,7 @@ class ResultTest {
 
   @Test
   void missingResult_succeedsWithoutIt() {
-    UUID work = run(contract("text", String.class), given -> WorkExit.succeeded(null));
+    UUID work = run(contract("text", String.class), context -> WorkExit.succeeded(null));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.history(work)).endsWith("succeeded:result_missing");
@@ -49,7 +49,7 @@ class ResultTest {
     UUID work =
         run(
             contract("large", String.class),
-            given -> WorkExit.succeeded("x".repeat(1024 * 1024 + 1)));
+            context -> WorkExit.succeeded("x".repeat(1024 * 1024 + 1)));
 
     assertThat(store.state(work)).isEqualTo("succeeded");
     assertThat(store.history(work)).endsWith("succeeded:result_too_large");

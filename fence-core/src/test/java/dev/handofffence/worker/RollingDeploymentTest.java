@@ -29,10 +29,10 @@ class RollingDeploymentTest {
   private static Store store;
 
   /** The worker and payload of each job's latest attempt. */
-  private final Map<UUID, String> ran = new ConcurrentHashMap<>();
+  private final Map<UUID, String> lastAttempts = new ConcurrentHashMap<>();
 
-  private WorkContract<String, String> first;
-  private WorkContract<String, String> second;
+  private WorkContract<String, String> version1;
+  private WorkContract<String, String> version2;
   private Worker.Builder oldWorker;
   private Worker.Builder newWorker;
 
@@ -48,15 +48,15 @@ class RollingDeploymentTest {
 
   @BeforeEach
   void deploy() {
-    first = Store.definition(ProviderSafety.PROVIDER_KEYED);
-    second = first.version(2).upgrade(1, String.class, old -> "upgraded");
-    oldWorker = store.worker(first, executors("old worker"));
-    newWorker = store.worker(second, executors("new worker"));
+    version1 = Store.definition(ProviderSafety.PROVIDER_KEYED);
+    version2 = version1.version(2).upgrade(1, String.class, old -> "upgraded");
+    oldWorker = store.worker(version1, recordingExecutor("old worker"));
+    newWorker = store.worker(version2, recordingExecutor("new worker"));
   }
 
   @Test
   void oldWorker_doesNotClaimTheNewVersion() {
-    UUID work = store.enqueue(second);
+    UUID work = store.enqueue(version2);
 
     RunResult result = oldWorker.runOnce(8, Duration.ofMinutes(5));
 
@@ -75,12 +75,13 @@ class RollingDeploymentTest {
 
   @Test
   void newWorker_runsBothVersions() {
-    UUID older = store.enqueue(first);
-    UUID newer = store.enqueue(second);
+    UUID older = store.enqueue(version1);
+    UUID newer = store.enqueue(version2);
 
     assertThat(newWorker.runOnce(8, Duration.ofMinutes(5)).succeeded()).isEqualTo(2);
 
-    assertThat(ran).isEqualTo(Map.of(older, "new worker, upgraded", newer, "new worker, a note"));
+    assertThat(lastAttempts)
+        .isEqualTo(Map.of(older, "new worker, upgraded", newer, "new worker, a note"));
   }
 
   @Test
@@ -88,12 +89,12 @@ class RollingDeploymentTest {
     try (Worker old = oldWorker.start();
         Worker replacement = newWorker.start()) {
       for (int i = 0; i < 20; i++) {
-        UUID older = store.enqueue(first);
-        UUID newer = store.enqueue(second);
+        UUID older = store.enqueue(version1);
+        UUID newer = store.enqueue(version2);
         WorkerFixture.untilSucceeded(store, older);
         WorkerFixture.untilSucceeded(store, newer);
-        assertThat(ran.get(older)).isIn("old worker, a note", "new worker, upgraded");
-        assertThat(ran.get(newer)).isEqualTo("new worker, a note");
+        assertThat(lastAttempts.get(older)).isIn("old worker, a note", "new worker, upgraded");
+        assertThat(lastAttempts.get(newer)).isEqualTo("new worker, a note");
       }
       WorkerFixture.untilHealthy(old);
       WorkerFixture.untilHealthy(replacement);
@@ -105,35 +106,35 @@ class RollingDeploymentTest {
     Worker.Builder failing =
         store
             .builder()
-            .register(Body.executor(first, work -> WorkExit.retryBeforeEffect("stopping")));
-    UUID work = store.enqueue(first);
+            .register(Body.executor(version1, work -> WorkExit.retryBeforeEffect("stopping")));
+    UUID work = store.enqueue(version1);
     assertThat(failing.runOnce(1, Duration.ofMinutes(5)).retried()).isEqualTo(1);
 
     Awaitility.await()
         .atMost(Duration.ofMinutes(5))
         .until(() -> newWorker.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
 
-    assertThat(ran).isEqualTo(Map.of(work, "new worker, upgraded"));
+    assertThat(lastAttempts).isEqualTo(Map.of(work, "new worker, upgraded"));
     assertThat(store.permits(work)).isEqualTo("no_effect applied");
   }
 
   @Test
   void floodOfOneVersion_doesNotHideTheOther() {
-    WorkRows.of(store.database, first)
+    WorkRows.of(store.database, version1)
         .inScopes("'flood'")
         .due("now() - interval '1 hour'")
         .priority(9)
         .write(500);
-    UUID newer = store.enqueue(second);
+    UUID newer = store.enqueue(version2);
 
     newWorker.runOnce(16, Duration.ofMinutes(5));
 
     assertThat(store.state(newer)).isEqualTo("succeeded");
   }
 
-  private Body<String, String> executors(String name) {
+  private Body<String, String> recordingExecutor(String name) {
     return work -> {
-      ran.put(work.id(), name + ", " + work.payload());
+      lastAttempts.put(work.id(), name + ", " + work.payload());
       return WorkExit.succeeded("sent");
     };
   }

@@ -47,7 +47,7 @@ class RunOnceFenceTest {
     application.authorize("sent");
     UUID work =
         run(
-            (fence, given) -> {
+            (fence, workId) -> {
               HandoffResult handoff = handOff(fence, "sent").orElseThrow();
               fence.requireCommitted(handoff);
             },
@@ -64,8 +64,8 @@ class RunOnceFenceTest {
   void fence_refusesWhenTheLeaseWasLost() {
     application.authorize("lost");
     run(
-        (fence, given) -> {
-          store.expireLease(given);
+        (fence, workId) -> {
+          store.expireLease(workId);
           handOff(fence, "lost");
         },
         "lost");
@@ -75,17 +75,17 @@ class RunOnceFenceTest {
   }
 
   private interface FenceCall {
-    void of(HandoffFence fence, UUID work) throws Exception;
+    void accept(HandoffFence fence, UUID work) throws Exception;
   }
 
-  private UUID run(FenceCall use, String note) {
+  private UUID run(FenceCall call, String note) {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
         store.worker(
             contract,
             work -> {
               fences.add(work.fence());
-              use.of(work.fence(), work.id());
+              call.accept(work.fence(), work.id());
               return WorkExit.succeeded(note);
             });
     UUID work = store.enqueue(contract);

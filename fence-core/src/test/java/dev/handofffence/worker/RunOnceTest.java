@@ -198,7 +198,7 @@ class RunOnceTest {
   void executorThatFailsToStartAnAttempt_isRetriedWithoutEffect() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
-        onExecutor(
+        workerWithThreadPool(
             contract,
             task -> {
               throw new IllegalStateException("shut down");
@@ -215,7 +215,7 @@ class RunOnceTest {
   void threadPoolError_consumesNoAttempt() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
-        onExecutor(
+        workerWithThreadPool(
             contract,
             task -> {
               throw new OutOfMemoryError("unable to create native thread");
@@ -236,7 +236,7 @@ class RunOnceTest {
   void threadPoolThatRunsThenThrows_recordsOneOutcome() {
     WorkContract<String, String> contract = Store.definition(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker =
-        onExecutor(
+        workerWithThreadPool(
             contract,
             task -> {
               task.run();
@@ -249,7 +249,7 @@ class RunOnceTest {
     assertThat(store.history(work)).doesNotContain("late_outcome");
   }
 
-  private static Worker.Builder onExecutor(
+  private static Worker.Builder workerWithThreadPool(
       WorkContract<String, String> contract, Executor executor) {
     return store.builder().threadPool(executor).register(Body.executor(contract, SENDS));
   }

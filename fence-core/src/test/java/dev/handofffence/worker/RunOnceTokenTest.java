@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class RunOnceTokenTest {
 
-  private static final Duration SHORT = Duration.ofSeconds(6);
+  private static final Duration SHORT_LEASE = Duration.ofSeconds(6);
 
   private static final WirePoint RENEWAL =
       WirePoint.before(sql -> sql.contains("set \"lease_expires_at\""));
@@ -46,11 +46,11 @@ class RunOnceTokenTest {
   private final WorkContract<String, String> contract =
       Store.definition(ProviderSafety.PROVIDER_KEYED, Store.SHORT_BACKOFF)
           .timeout(Duration.ofMinutes(10))
-          .leaseDuration(SHORT);
-  private final Body<String, String> executors =
-      given -> {
+          .leaseDuration(SHORT_LEASE);
+  private final Body<String, String> body =
+      context -> {
         running.countDown();
-        return awaitEnd(given.cancellation());
+        return awaitEnd(context.cancellation());
       };
   private Worker.Builder worker;
   private UUID work;
@@ -67,14 +67,14 @@ class RunOnceTokenTest {
 
   @BeforeEach
   void enqueue() {
-    worker = store.worker(contract, executors);
+    worker = store.worker(contract, body);
     work = store.enqueue(contract);
   }
 
   @Test
   void lease_isRenewedForAsLongAsTheExecutorRuns() throws Exception {
     CompletableFuture<RunResult> run = start(CancellationToken.none());
-    String granted = leaseEnd();
+    String initialExpiry = leaseExpiry();
 
     // Wait until renewals have added a full lease duration.
     Awaitility.await()
@@ -83,7 +83,7 @@ class RunOnceTokenTest {
             () ->
                 store.database.queryValue(
                     "SELECT lease_expires_at > '%s'::timestamptz + interval '6 s' FROM durable.dispatch WHERE work_id = '%s'"
-                        .formatted(granted, work)),
+                        .formatted(initialExpiry, work)),
             "t"::equals);
     mayFinish.countDown();
 
@@ -104,7 +104,7 @@ class RunOnceTokenTest {
   @Test
   void token_isCanceledAtLeaseExpiryWhileTheRenewalHangs() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
-      GatedConnections gated = through(proxy);
+      GatedConnections gated = connectWorkerThrough(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
       CompletableFuture<RunResult> run = start(CancellationToken.none());
       gated.hold();
@@ -122,32 +122,34 @@ class RunOnceTokenTest {
   @Test
   void hungRenewal_isRetriedOnANewConnection() throws Exception {
     try (WireProxy proxy = store.database.proxy()) {
-      through(proxy);
+      connectWorkerThrough(proxy);
       WireFault renewal = proxy.hold(RENEWAL);
       CompletableFuture<RunResult> run = start(CancellationToken.none());
-      String granted = leaseEnd();
+      String initialExpiry = leaseExpiry();
 
       renewal.awaitReached();
 
-      Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> !leaseEnd().equals(granted));
+      Awaitility.await()
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> !leaseExpiry().equals(initialExpiry));
       mayFinish.countDown();
       assertThat(run.get().succeeded()).isEqualTo(1);
     }
   }
 
   /** Gates the connections that the lease renewal thread opens. */
-  private GatedConnections through(WireProxy proxy) {
+  private GatedConnections connectWorkerThrough(WireProxy proxy) {
     GatedConnections gated =
         new GatedConnections(
             store.database.through(proxy, DurableDatabase.RUNTIME), "handoff-fence-leases"::equals);
-    worker = store.builder(gated).register(Body.executor(contract, executors));
+    worker = store.builder(gated).register(Body.executor(contract, body));
     return gated;
   }
 
   @Test
   void token_isCanceledWhenTheEpochWasRotated() throws Exception {
     try (Store rotated = new Store()) {
-      worker = rotated.worker(contract, executors);
+      worker = rotated.worker(contract, body);
       rotated.enqueue(contract);
       CompletableFuture<RunResult> run = start(CancellationToken.none());
 
@@ -204,7 +206,7 @@ class RunOnceTokenTest {
     return run;
   }
 
-  private String leaseEnd() {
+  private String leaseExpiry() {
     return store.database.queryValue(
         "SELECT lease_expires_at FROM durable.dispatch WHERE work_id = '%s'".formatted(work));
   }

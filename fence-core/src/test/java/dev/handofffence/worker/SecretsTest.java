@@ -50,7 +50,7 @@ class SecretsTest {
 
   private static final String MARKER = "hush";
   private static final String SCOPE = "hush-tenant";
-  private static final WorkContract<String, String> SEND = definition(WorkerFixture.TEXT);
+  private static final WorkContract<String, String> SEND = contract(WorkerFixture.TEXT);
 
   private final DurableDatabase database = DurableDatabase.create();
   private final CapturedLog log = CapturedLog.start();
@@ -86,7 +86,7 @@ class SecretsTest {
 
   @Test
   void undecodablePayload_isNotLogged() {
-    run(definition(new FailingCodec()), sending("sent"), Runnable::run);
+    run(contract(new FailingCodec()), sending("sent"), Runnable::run);
 
     assertLogged("DUR109 payload_undecodable, java.lang.IllegalArgumentException");
   }
@@ -155,23 +155,22 @@ class SecretsTest {
         .register(
             Body.executor(
                 SEND,
-                envelope -> {
-                  values.add(envelope);
+                context -> {
+                  values.add(context);
                   return WorkExit.retryBeforeEffect("later");
                 }))
         .runOnce(1, Duration.ofMinutes(5));
     WorkOperator operator = WorkOperator.of(database.operator());
-    AuditInfo decision =
-        AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
-    WorkFilter only = WorkFilter.byKey("hush-key").withScope(SCOPE);
-    assertChangedOne(operator.cancel(only, decision));
-    WorkDetails details = operator.details(operator.list(only, 1).get(0));
+    AuditInfo audit = AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
+    WorkFilter filter = WorkFilter.byKey("hush-key").withScope(SCOPE);
+    assertChangedOne(operator.cancel(filter, audit));
+    WorkDetails details = operator.details(operator.list(filter, 1).get(0));
     values.addAll(
         List.of(
             request(SEND),
-            decision,
-            only,
-            only.withContract("hush").withCode("hush"),
+            audit,
+            filter,
+            filter.withContract("hush").withCode("hush"),
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
             details,
@@ -191,19 +190,19 @@ class SecretsTest {
 
   @Test
   void validationErrors_hideApplicationData() {
-    String long201 = MARKER + "x".repeat(200);
-    assertNoSecretInError(() -> WorkFilter.all().withScope(long201));
+    String tooLong = MARKER + "x".repeat(200);
+    assertNoSecretInError(() -> WorkFilter.all().withScope(tooLong));
     assertNoSecretInError(() -> AuditInfo.reason("test").commandId("hush hush"));
     assertNoSecretInError(
         () -> Store.definition(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
-    assertNoSecretInError(() -> AuditInfo.reason("hush").actor(long201));
+    assertNoSecretInError(() -> AuditInfo.reason("hush").actor(tooLong));
     assertNoSecretInError(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertNoSecretInError(() -> WorkFilter.byKey("hush\nhush"));
-    assertNoSecretInError(() -> definition("hush hush", WorkerFixture.TEXT));
-    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(long201, "hush"));
+    assertNoSecretInError(() -> contract("hush hush", WorkerFixture.TEXT));
+    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(tooLong, "hush"));
     assertNoSecretInError(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
-    assertNoSecretInError(() -> queue().enqueueAndCommit(request(definition(new FailingCodec()))));
+    assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));
   }
 
   private static void assertNoSecretInError(ThrowingCallable call) {
@@ -221,16 +220,16 @@ class SecretsTest {
         .doesNotContainPattern("(?i)select |update durable|insert into");
   }
 
-  private void run(Body<String, String> executors) {
-    run(SEND, executors, Runnable::run);
+  private void run(Body<String, String> body) {
+    run(SEND, body, Runnable::run);
   }
 
   private void run(
-      WorkContract<String, String> contract, Body<String, String> executors, Executor executor) {
+      WorkContract<String, String> contract, Body<String, String> body, Executor threadPool) {
     enqueue(SEND);
     builder()
-        .threadPool(executor)
-        .register(Body.executor(contract, executors))
+        .threadPool(threadPool)
+        .register(Body.executor(contract, body))
         .runOnce(1, Duration.ofMinutes(5));
   }
 
@@ -264,12 +263,11 @@ class SecretsTest {
         .dispatcher(database.dispatcher());
   }
 
-  private static WorkContract<String, String> definition(PayloadCodec<String> payload) {
-    return definition("notes.send", payload);
+  private static WorkContract<String, String> contract(PayloadCodec<String> payload) {
+    return contract("notes.send", payload);
   }
 
-  private static WorkContract<String, String> definition(
-      String name, PayloadCodec<String> payload) {
+  private static WorkContract<String, String> contract(String name, PayloadCodec<String> payload) {
     return WorkContract.of(name, payload, WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
   }
 

@@ -77,11 +77,11 @@ class StoppedRunTest {
 
   @Test
   void unreachableServer_isUnavailable() {
-    PGSimpleDataSource nowhere = new PGSimpleDataSource();
-    nowhere.setUrl("jdbc:postgresql://localhost:1/nowhere?connectTimeout=2");
+    PGSimpleDataSource unreachable = new PGSimpleDataSource();
+    unreachable.setUrl("jdbc:postgresql://localhost:1/nowhere?connectTimeout=2");
 
-    assertStopped(store.builder().dispatcher(nowhere), Problem.STORE_UNAVAILABLE);
-    assertStopped(store.builder(nowhere), Problem.STORE_UNAVAILABLE);
+    assertStopped(store.builder().dispatcher(unreachable), Problem.STORE_UNAVAILABLE);
+    assertStopped(store.builder(unreachable), Problem.STORE_UNAVAILABLE);
   }
 
   @Test
@@ -145,7 +145,7 @@ class StoppedRunTest {
     Worker.Builder worker =
         store.worker(
             contract,
-            given -> {
+            context -> {
               store.rotateEpoch();
               return WorkExit.succeeded("sent");
             });
@@ -162,7 +162,7 @@ class StoppedRunTest {
     Worker.Builder worker =
         store.worker(
             contract,
-            given -> {
+            context -> {
               killSessions();
               return WorkExit.succeeded("sent");
             });
@@ -175,10 +175,10 @@ class StoppedRunTest {
 
   @Test
   void failedRun_keepsTheSlotsOfRunningAttempts() throws Exception {
-    AtomicInteger together = new AtomicInteger();
-    AtomicInteger maxTogether = new AtomicInteger();
+    AtomicInteger running = new AtomicInteger();
+    AtomicInteger maxRunning = new AtomicInteger();
     CountDownLatch killed = new CountDownLatch(1);
-    CountDownLatch go = new CountDownLatch(1);
+    CountDownLatch mayFinish = new CountDownLatch(1);
     Worker.Builder worker =
         store
             .builder()
@@ -186,15 +186,15 @@ class StoppedRunTest {
             .register(
                 Body.executor(
                     contract,
-                    given -> {
-                      maxTogether.accumulateAndGet(together.incrementAndGet(), Math::max);
-                      if (given.id().equals(work)) {
+                    context -> {
+                      maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
+                      if (context.id().equals(work)) {
                         killSessions();
                         killed.countDown();
-                        go.await();
+                        mayFinish.await();
                       }
                       killed.await();
-                      together.decrementAndGet();
+                      running.decrementAndGet();
                       return WorkExit.succeeded("sent");
                     }));
     enqueue(2);
@@ -211,11 +211,11 @@ class StoppedRunTest {
 
       assertThat(worker.runOnce(9, Duration.ofMinutes(5)).succeeded()).isEqualTo(5);
 
-      go.countDown();
+      mayFinish.countDown();
       assertThat(first.result().succeeded()).isEqualTo(2);
       assertThat(first.result().stoppedBy()).contains(Problem.STORE_UNAVAILABLE);
     }
-    assertThat(maxTogether).hasValue(2);
+    assertThat(maxRunning).hasValue(2);
   }
 
   private List<UUID> enqueue(int jobs) {
@@ -224,15 +224,15 @@ class StoppedRunTest {
 
   @Test
   void poolWithAutocommitOff_hasItsSettingsRestored() throws Exception {
-    try (HikariDataSource runtimes = pool(store.database.runtime());
-        HikariDataSource dispatchers = pool(store.database.dispatcher())) {
+    try (HikariDataSource runtimePool = pool(store.database.runtime());
+        HikariDataSource dispatcherPool = pool(store.database.dispatcher())) {
       RunResult result =
-          newWorker(store.builder(runtimes).dispatcher(dispatchers))
+          newWorker(store.builder(runtimePool).dispatcher(dispatcherPool))
               .runOnce(8, Duration.ofMinutes(5));
 
       assertThat(result.succeeded()).isEqualTo(1);
-      assertThat(runtimes.getHikariPoolMXBean().getActiveConnections()).isZero();
-      try (var connection = runtimes.getConnection()) {
+      assertThat(runtimePool.getHikariPoolMXBean().getActiveConnections()).isZero();
+      try (var connection = runtimePool.getConnection()) {
         assertThat(connection.getAutoCommit()).isFalse();
         assertThat(connection.getNetworkTimeout()).isZero();
       }

@@ -54,11 +54,11 @@ class StuckCallTest {
 
   @Test
   void stuckCodec_doesNotBlockOtherJobs() {
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         WorkContract.of(
             "notes.hang", new HangingCodec(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
-    List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(definition)).toList();
-    Worker.Builder builder = store.worker(definition, WorkerFixture.succeeding());
+    List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> jobs.stream().filter(this::hasSucceeded).count() == 7);
       WorkerFixture.until(() -> worker.health().running() == 1); // health lags the commit
@@ -68,10 +68,10 @@ class StuckCallTest {
 
   @Test
   void stuckCall_isNotRepeatedInTheSameProcess() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(2).register(Body.executor(definition, unresponsive()));
+        store.builder().concurrency(2).register(Body.executor(contract, unresponsive()));
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
       store.expireLease(work);
@@ -84,7 +84,7 @@ class StuckCallTest {
       assertThat(health.state()).isEqualTo(WorkerHealth.State.HEALTHY);
       assertThat(health.problem()).contains(Problem.EXECUTORS_STUCK);
       assertThat(health.detail().orElseThrow())
-          .isEqualTo("1 of 2 slots are stuck, by contract: {" + definition + "=1}");
+          .isEqualTo("1 of 2 slots are stuck, by contract: {" + contract + "=1}");
       mayReturn.countDown();
       WorkerFixture.until(() -> worker.health().problem().isEmpty());
     }
@@ -92,10 +92,10 @@ class StuckCallTest {
 
   @Test
   void workerWithAllSlotsStuck_isStalled() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
+        store.builder().concurrency(1).register(Body.executor(contract, unresponsive()));
     try (Worker worker =
         WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofSeconds(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);
@@ -109,12 +109,11 @@ class StuckCallTest {
 
   @Test
   void blockedThreadPool_releasesTheJobButKeepsTheSlot() {
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         WorkerFixture.shortLease(ProviderSafety.MANUAL_RESOLUTION);
-    UUID work = store.enqueue(definition);
+    UUID work = store.enqueue(contract);
     Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
-    Worker.Builder unresponsive =
-        store.worker(definition, WorkerFixture.succeeding()).concurrency(1);
+    Worker.Builder unresponsive = store.worker(contract, WorkerFixture.succeeding()).concurrency(1);
     try (Worker worker =
         WorkerFixture.fastPolling(unresponsive.threadPool(queued::add))
             .stallThreshold(Duration.ofSeconds(1))
@@ -122,7 +121,7 @@ class StuckCallTest {
       WorkerFixture.until(() -> isStuck(worker.health()));
 
       lengthenLeases();
-      Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
+      Worker.Builder other = store.worker(contract, WorkerFixture.succeeding());
       WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
 
       assertThat(store.permits(work)).isEqualTo("no_effect applied");
@@ -133,7 +132,7 @@ class StuckCallTest {
 
   @Test
   void loggingFailure_leaksNoSlot() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
     Body<String, String> failing =
         work -> {
           if (calls.getAndIncrement() == 0) {
@@ -141,26 +140,26 @@ class StuckCallTest {
           }
           return WorkExit.succeeded("sent");
         };
-    List<UUID> jobs = List.of(store.enqueue(definition), store.enqueue(definition));
-    Worker.Builder builder = store.worker(definition, failing).concurrency(1);
-    PrintStream log = System.err;
+    List<UUID> jobs = List.of(store.enqueue(contract), store.enqueue(contract));
+    Worker.Builder builder = store.worker(contract, failing).concurrency(1);
+    PrintStream originalErr = System.err;
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       System.setErr(new FailingLog());
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
-      System.setErr(log);
+      System.setErr(originalErr);
     }
   }
 
   @Test
   void threadPoolAndLoggingFailure_leakNoSlot() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
-    List<UUID> jobs = IntStream.range(0, 2).mapToObj(n -> store.enqueue(definition)).toList();
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    List<UUID> jobs = IntStream.range(0, 2).mapToObj(n -> store.enqueue(contract)).toList();
     Executor threads = task -> new Thread(task).start();
     Worker.Builder builder =
         store
-            .worker(definition, WorkerFixture.succeeding())
+            .worker(contract, WorkerFixture.succeeding())
             .concurrency(2)
             .threadPool(
                 task -> {
@@ -169,13 +168,13 @@ class StuckCallTest {
                   }
                   threads.execute(task);
                 });
-    PrintStream log = System.err;
+    PrintStream originalErr = System.err;
     System.setErr(new FailingLog());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
       WorkerFixture.until(() -> worker.health().isHealthy());
     } finally {
-      System.setErr(log);
+      System.setErr(originalErr);
     }
   }
 
@@ -195,11 +194,10 @@ class StuckCallTest {
 
   @Test
   void stoppedWorker_renewsNoLease() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
     Worker worker =
-        WorkerFixture.fastPolling(
-                store.builder().register(Body.executor(definition, unresponsive())))
+        WorkerFixture.fastPolling(store.builder().register(Body.executor(contract, unresponsive())))
             .drainTimeout(Duration.ZERO)
             .stopTimeout(Duration.ofMillis(100))
             .start();
@@ -208,7 +206,7 @@ class StuckCallTest {
     assertThat(WorkerFixture.closesCleanly(worker)).isFalse();
 
     lengthenLeases();
-    Worker.Builder other = store.worker(definition, WorkerFixture.succeeding());
+    Worker.Builder other = store.worker(contract, WorkerFixture.succeeding());
     WorkerFixture.until(() -> other.runOnce(1, Duration.ofMinutes(5)).succeeded() == 1);
     assertThat(store.permits(work)) // an attempt that starts too late is postponed
         .matches("(no_effect )*unresolved applied");
@@ -222,7 +220,7 @@ class StuckCallTest {
 
   @Test
   void hungReconcilers_doNotStopReconciliation() {
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         WorkerFixture.shortLease(ProviderSafety.RECONCILE_BEFORE_RETRY);
     Worker.Builder builder =
         store
@@ -230,7 +228,7 @@ class StuckCallTest {
             .concurrency(4)
             .register(
                 Body.executor(
-                    definition,
+                    contract,
                     RETURNS_AMBIGUOUS,
                     (work, token) -> {
                       if (calls.getAndIncrement() == 0) {
@@ -238,8 +236,8 @@ class StuckCallTest {
                       }
                       return Evidence.applied("found");
                     }));
-    List<UUID> jobs = IntStream.range(0, 3).mapToObj(n -> store.enqueue(definition)).toList();
-    store.worker(definition, RETURNS_AMBIGUOUS).runOnce(3, Duration.ofMinutes(5));
+    List<UUID> jobs = IntStream.range(0, 3).mapToObj(n -> store.enqueue(contract)).toList();
+    store.worker(contract, RETURNS_AMBIGUOUS).runOnce(3, Duration.ofMinutes(5));
     jobs.forEach(
         work ->
             store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 s'"));
@@ -265,8 +263,8 @@ class StuckCallTest {
 
       WorkerFixture.until(() -> executor.notified.contains(second));
 
-      Optional<String> observed = Optional.of("1 completion callbacks are stuck");
-      WorkerFixture.until(() -> worker.health().detail().equals(observed));
+      Optional<String> expectedDetail = Optional.of("1 completion callbacks are stuck");
+      WorkerFixture.until(() -> worker.health().detail().equals(expectedDetail));
       assertThat(hasSucceeded(first)).isTrue();
       mayReturn.countDown();
       WorkerFixture.until(() -> worker.health().problem().isEmpty());
@@ -312,10 +310,10 @@ class StuckCallTest {
    */
   @Test
   void stuckSlots_doNotStallTheWorkerBeforeTheThreshold() {
-    WorkContract<String, String> definition = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
-    UUID work = store.enqueue(definition);
+    WorkContract<String, String> contract = WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(definition, unresponsive()));
+        store.builder().concurrency(1).register(Body.executor(contract, unresponsive()));
     try (Worker worker =
         WorkerFixture.fastPolling(builder).stallThreshold(Duration.ofHours(1)).start()) {
       WorkerFixture.until(() -> calls.get() == 1);

@@ -55,8 +55,8 @@ class WorkerConnectionsTest {
         assertThat(worker.health().problem()).contains(Problem.STORE_UNAVAILABLE);
         assertThat(store.state(work)).isEqualTo("ready");
 
-        for (Connection each : borrowed) {
-          each.close();
+        for (Connection connection : borrowed) {
+          connection.close();
         }
         WorkerFixture.untilSucceeded(store, work);
       }
@@ -72,17 +72,17 @@ class WorkerConnectionsTest {
     UUID work = store.enqueue(shortLease);
     try (HikariDataSource pool = pool(5)) {
       Worker.Builder builder =
-          store.builder(pool).register(Body.executor(shortLease, blocking.executors()));
+          store.builder(pool).register(Body.executor(shortLease, blocking.cancelable()));
       try (Worker worker = builder.start()) {
         WorkerFixture.until(() -> blocking.running.getCount() == 0);
-        String granted = store.dispatch(work, "lease_expires_at");
+        String initialExpiry = store.dispatch(work, "lease_expires_at");
         List<Connection> borrowed = borrowAll(pool);
-        WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(granted));
+        WorkerFixture.until(() -> !store.dispatch(work, "lease_expires_at").equals(initialExpiry));
         blocking.mayFinish.countDown();
         WorkerFixture.untilSucceeded(store, work);
 
-        for (Connection each : borrowed) {
-          each.close();
+        for (Connection connection : borrowed) {
+          connection.close();
         }
         WorkerFixture.untilHealthy(worker);
       }
@@ -93,8 +93,8 @@ class WorkerConnectionsTest {
   @Test
   void undersizedPool_logsAWarning() {
     try (CapturedLog log = CapturedLog.start();
-        HikariDataSource small = pool(10);
-        Worker worker = newWorker(small, 8).start()) {
+        HikariDataSource pool = pool(10);
+        Worker worker = newWorker(pool, 8).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       assertThat(log.text()).contains("pool size is 10").contains("pool size to 11");
     }
@@ -123,8 +123,8 @@ class WorkerConnectionsTest {
 
   @Test
   void poolThatLeavesNoConnectionForAnExecutor_isRefused() {
-    try (HikariDataSource all = pool(3)) {
-      Worker.Builder builder = newWorker(all, 1).dispatcher(all);
+    try (HikariDataSource sharedPool = pool(3)) {
+      Worker.Builder builder = newWorker(sharedPool, 1).dispatcher(sharedPool);
       assertThatThrownBy(builder::start)
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR100")
@@ -136,8 +136,8 @@ class WorkerConnectionsTest {
   @Test
   void sufficientPool_logsNoWarning() {
     try (CapturedLog log = CapturedLog.start();
-        HikariDataSource enough = pool(11);
-        Worker worker = newWorker(enough, 8).start()) {
+        HikariDataSource pool = pool(11);
+        Worker worker = newWorker(pool, 8).start()) {
       WorkerFixture.untilState(worker, WorkerHealth.State.HEALTHY);
       assertThat(log.text()).doesNotContain("maximum pool size");
     }

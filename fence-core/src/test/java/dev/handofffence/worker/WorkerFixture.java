@@ -41,9 +41,9 @@ final class WorkerFixture {
   }
 
   /** Closes the worker and returns whether all its calls finished in time. */
-  static boolean closesCleanly(Worker builder) {
-    builder.close();
-    return builder.drain(Duration.ZERO);
+  static boolean closesCleanly(Worker worker) {
+    worker.close();
+    return worker.drain(Duration.ZERO);
   }
 
   static WorkContract<String, String> keyed() {
@@ -67,7 +67,7 @@ final class WorkerFixture {
     final CountDownLatch running = new CountDownLatch(1);
     final CountDownLatch mayFinish = new CountDownLatch(1);
 
-    Body<String, String> executors() {
+    Body<String, String> cancelable() {
       return work -> {
         CancellationToken.Registration registration =
             work.cancellation().onCancel(mayFinish::countDown);

@@ -228,12 +228,12 @@ class WorkerHealthTest {
         store
             .builder(UUID.randomUUID(), store.epoch())
             .register(Body.executor(contract, WorkerFixture.succeeding()));
-    AtomicInteger inARow = new AtomicInteger();
+    AtomicInteger consecutiveReports = new AtomicInteger();
     try (Worker worker = builder.start()) {
       WorkerFixture.until(
           () -> {
             boolean isReported = worker.health().state() == WorkerHealth.State.INCOMPATIBLE;
-            return inARow.updateAndGet(before -> isReported ? before + 1 : 0) == 50;
+            return consecutiveReports.updateAndGet(before -> isReported ? before + 1 : 0) == 50;
           });
     }
   }

@@ -60,7 +60,7 @@ class WorkerIdleTest {
   void workerWithoutAFreeSlot_isNotMarkedIdle() {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     Worker.Builder builder =
-        store.builder().concurrency(1).register(Body.executor(contract, blocking.executors()));
+        store.builder().concurrency(1).register(Body.executor(contract, blocking.cancelable()));
 
     try (Worker worker = WorkerFixture.hourlyPolling(builder).start()) {
       WorkerFixture.untilIdle(store);

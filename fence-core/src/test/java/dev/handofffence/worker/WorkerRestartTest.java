@@ -65,8 +65,8 @@ class WorkerRestartTest {
     CompletableFuture<Void> load = Background.run(() -> enqueueAll());
 
     for (int restart = 1; restart <= RESTARTS; restart++) {
-      int share = restart * JOBS / (RESTARTS + 1);
-      WorkerFixture.until(() -> effects.size() >= share || load.isCompletedExceptionally());
+      int minEffects = restart * JOBS / (RESTARTS + 1);
+      WorkerFixture.until(() -> effects.size() >= minEffects || load.isCompletedExceptionally());
       server.restart();
     }
 
@@ -100,14 +100,14 @@ class WorkerRestartTest {
   /** Retries each enqueue until it succeeds, as an application would. */
   private void enqueueAll() {
     WorkQueue queue = WorkQueue.of(database.runtime());
-    List<Integer> left = new ArrayList<>(IntStream.range(0, JOBS).boxed().toList());
-    while (!left.isEmpty()) {
+    List<Integer> remaining = new ArrayList<>(IntStream.range(0, JOBS).boxed().toList());
+    while (!remaining.isEmpty()) {
       try {
-        int number = left.get(0);
+        int number = remaining.get(0);
         queue
             .scope("tenant-" + number % 5)
             .enqueueAndCommit(SEND.request("key-" + number, "a note"));
-        left.remove(0);
+        remaining.remove(0);
       } catch (FenceException | DataAccessException e) {
         LockSupport.parkNanos(10_000_000); // the server is down
       }
@@ -128,7 +128,10 @@ class WorkerRestartTest {
       transaction.setAutoCommit(false);
       var handoff =
           work.fence()
-              .execute(transaction, (given, token) -> prepare(given, key), work.cancellation());
+              .execute(
+                  transaction,
+                  (connection, token) -> prepare(connection, key),
+                  work.cancellation());
       if (!handoff.isSuccess()) {
         return WorkExit.retryBeforeEffect("refused");
       }

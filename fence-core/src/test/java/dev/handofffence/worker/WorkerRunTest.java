@@ -70,7 +70,7 @@ class WorkerRunTest {
         store
             .builder()
             .register(Body.executor(contract, WorkerFixture.succeeding()))
-            .register(Body.executor(slow, blocking.executors()));
+            .register(Body.executor(slow, blocking.cancelable()));
     UUID running = store.enqueue(slow);
 
     try (Worker worker = builder.start()) {

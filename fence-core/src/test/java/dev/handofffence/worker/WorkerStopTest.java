@@ -178,7 +178,7 @@ class WorkerStopTest {
   }
 
   private Worker.Builder newWorker() {
-    return store.builder(connections).register(Body.executor(contract, blocking.executors()));
+    return store.builder(connections).register(Body.executor(contract, blocking.cancelable()));
   }
 
   private Worker startRunning(Worker.Builder builder) {

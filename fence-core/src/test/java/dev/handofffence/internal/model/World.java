@@ -38,11 +38,11 @@ final class World extends Steps {
     }
     boolean hasUnflushedState = s.packTables() != s.flushed;
     for (int i = 0; i < State.WORKERS; i++) {
-      Actor a = s.actors[i];
-      hasUnflushedState |= a.step == Step.IN_HANDOFF;
-      if (a.step != Step.IDLE) {
+      Actor actor = s.actors[i];
+      hasUnflushedState |= actor.step == Step.IN_HANDOFF;
+      if (actor.step != Step.IDLE) {
         fault(i, "dies", "", (n, self) -> self.resetToIdle());
-      } else if (a.epoch != s.now.epoch) {
+      } else if (actor.epoch != s.now.epoch) {
         step(i, "restarts in the new epoch", (n, self) -> self.epoch = n.now.epoch);
       }
     }
@@ -72,26 +72,27 @@ final class World extends Steps {
 
   private static void forgetTransactions(State n) {
     for (int i = 0; i < State.WORKERS; i++) {
-      Actor a = n.actors[i];
-      if (a.step == Step.IN_HANDOFF) {
-        a.step = Step.COMMIT_UNKNOWN;
+      Actor actor = n.actors[i];
+      if (actor.step == Step.IN_HANDOFF) {
+        actor.step = Step.COMMIT_UNKNOWN;
       }
-      a.isForgotten |= a.step == Step.COMMIT_UNKNOWN && !n.now.isInLedger(a);
+      actor.isForgotten |= actor.step == Step.COMMIT_UNKNOWN && !n.now.isInLedger(actor);
     }
   }
 
   private void restore() {
-    restore("the store is restored to before the first claim", t -> {});
+    restore("the store is restored to before the first claim", tables -> {});
     if (s.now.permits[1] != Permit.ABSENT) {
       restore("the store is restored to when the first claim was leased", transitions::claim);
       restore(
           "the store is restored to when the first claim was lost",
-          t -> {
-            transitions.claim(t);
-            t.ledger = s.now.ledger & (1 << t.generation);
-            t.ambiguous = true; // a job that stays unambiguous is like one before its first claim
+          tables -> {
+            transitions.claim(tables);
+            tables.ledger = s.now.ledger & (1 << tables.generation);
+            tables.ambiguous =
+                true; // a job that stays unambiguous is like one before its first claim
 
-            transitions.end(t, Exit.LOST);
+            transitions.end(tables, Exit.LOST);
           });
     }
     if (s.wasRetried) {
@@ -100,7 +101,7 @@ final class World extends Steps {
   }
 
   private interface RestorePoint {
-    void on(Tables tables);
+    void applyTo(Tables tables);
   }
 
   /** A history has at most one failover. Recovery precedes every later transaction. */
@@ -126,14 +127,14 @@ final class World extends Steps {
         || s.wasStartedEarly) {
       return;
     }
-    failOver("a failover loses every claim", t -> {});
+    failOver("a failover loses every claim", tables -> {});
     if (s.now.permits[1] != Permit.ABSENT) {
       failOver("a failover loses everything after the first claim", transitions::claim);
     }
     if (s.wasRetried) {
       failOver("a failover loses the retry of the canceled job", transitions::cancel);
     }
-    // So is the repeated enqueue of a job that needs manual resolution.
+    // Another documented limit: repeated enqueues are not protected under manual resolution.
     if (setup.contract().safety() != Contract.Safety.MANUAL_RESOLUTION) {
       rewind(
           "a failover loses the job, and the client enqueues it again",
@@ -145,7 +146,7 @@ final class World extends Steps {
     rewind(
         description,
         n -> {
-          restorePoint.on(n.now);
+          restorePoint.applyTo(n.now);
           transitions.recoverFromFailover(n.now);
         });
   }
@@ -154,7 +155,7 @@ final class World extends Steps {
     rewind(
         description,
         n -> {
-          restorePoint.on(n.now);
+          restorePoint.applyTo(n.now);
           n.now.epoch = 1;
         });
   }
@@ -188,12 +189,12 @@ final class World extends Steps {
   /** Attempts outlive a data loss. Generation 0 stands for a claim that matches no row. */
   private void loseClaims(State n) {
     for (int i = 0; i < State.WORKERS; i++) {
-      Actor a = n.actors[i];
-      a.hasReported = false;
-      a.lostRecord = a.step == Step.PREPARED;
-      a.isLost |= a.generation > n.now.generation;
-      if (a.isLost && (n.now.epoch > 0 || has(Rule.FAILOVER_SKIPS_GENERATIONS))) {
-        a.generation = 0;
+      Actor actor = n.actors[i];
+      actor.hasReported = false;
+      actor.lostRecord = actor.step == Step.PREPARED;
+      actor.isLost |= actor.generation > n.now.generation;
+      if (actor.isLost && (n.now.epoch > 0 || has(Rule.FAILOVER_SKIPS_GENERATIONS))) {
+        actor.generation = 0;
       }
     }
   }

@@ -61,24 +61,24 @@ class CommandLeaseTest {
 
   @Test
   void cancel_waitsForAnOpenHandoff() throws Exception {
-    RunningJob permitted = RunningJob.create(fixture.store.database);
+    RunningJob job = RunningJob.create(fixture.store.database);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
-      permitted.run(
+      job.run(
           fence ->
               fence.execute(
                   application.connection(),
                   (Connection transaction, dev.handofffence.CancellationToken token) -> true,
                   dev.handofffence.CancellationToken.none()));
       CompletableFuture<CommandResult> cancel =
-          Background.supply(() -> fixture.cancel(permitted.scopeId(), permitted.id()));
+          Background.supply(() -> fixture.cancel(job.scopeId(), job.id()));
 
       Waits.untilBlockedBy(fixture.store.database, application.backend());
       assertThat(cancel).isNotDone();
       application.commit();
 
       assertChangedOne(cancel.get(300, TimeUnit.SECONDS));
-      assertThat(fixture.store.state(permitted.id())).isEqualTo("leased");
-      assertThat(fixture.store.isCancelRequested(permitted.id())).isTrue();
+      assertThat(fixture.store.state(job.id())).isEqualTo("leased");
+      assertThat(fixture.store.isCancelRequested(job.id())).isTrue();
     }
   }
 
@@ -87,7 +87,7 @@ class CommandLeaseTest {
   void cancelOfAFinishedJob_onlyLocksIt() throws SQLException {
     UUID work = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.PROVIDER_KEYED);
     String before = fixture.store.snapshotOf(work);
-    String unlocked =
+    String countUnlockedSql =
         "SELECT count(*) FROM (SELECT FROM durable.work WHERE work_id = '%s' FOR UPDATE SKIP LOCKED) w"
             .formatted(work);
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
@@ -97,9 +97,9 @@ class CommandLeaseTest {
 
       assertThat(application.queryValue("SELECT x FROM before")).isEqualTo("1");
       assertThat(application.scopes()).isEmpty();
-      assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("0");
+      assertThat(fixture.store.database.queryValue(countUnlockedSql)).isEqualTo("0");
       application.commit();
-      assertThat(fixture.store.database.queryValue(unlocked)).isEqualTo("1");
+      assertThat(fixture.store.database.queryValue(countUnlockedSql)).isEqualTo("1");
     }
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }

@@ -88,12 +88,12 @@ class CommandRaceTest {
   }
 
   /** Runs a command that blocks on a competing transaction, then commits that transaction. */
-  private static <T> T runBlockedBy(String sql, Callable<T> audit) throws Exception {
+  private static <T> T runBlockedBy(String sql, Callable<T> command) throws Exception {
     try (Connection competitor = fixture.store.database.superuser().getConnection();
         var statement = competitor.createStatement()) {
       competitor.setAutoCommit(false);
       statement.execute(sql);
-      Background<T> running = Background.start(audit);
+      Background<T> running = Background.start(command);
       Waits.untilWaiting(fixture.store.database, 1);
       competitor.commit();
       return running.result();

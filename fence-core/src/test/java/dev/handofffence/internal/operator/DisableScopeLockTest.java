@@ -93,32 +93,32 @@ class DisableScopeLockTest {
 
   @Test
   void openHandoff_blocksDisablingAndIsReportedOnTimeout() throws Exception {
-    RunningJob permitted = RunningJob.create(fixture.store.database);
-    String busy = permitted.scopeId();
+    RunningJob job = RunningJob.create(fixture.store.database);
+    String busyScope = job.scopeId();
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
-      assertThat(handOff(permitted, application.connection()).isSuccess()).isTrue();
+      assertThat(handOff(job, application.connection()).isSuccess()).isTrue();
 
       ScopeDisabler disabler =
           new ScopeDisabler(fixture.store.identity(), fixture.store.database.operator());
       assertThatThrownBy(
               () ->
                   disabler.disable(
-                      busy,
+                      busyScope,
                       AuditInfo.reason("bankrupt").actor("olga").commandId("1"),
                       Duration.ofMillis(300)))
           .isInstanceOf(FenceException.class)
           .hasMessageStartingWith("DUR118")
           .hasMessageContaining("sessions [" + backend(application) + "]");
-      assertThat(permitted.read(RunningJob.Row.DISPATCH, "state")).isEqualTo("leased");
+      assertThat(job.read(RunningJob.Row.DISPATCH, "state")).isEqualTo("leased");
 
       CompletableFuture<Long> disable =
-          Background.supply(() -> fixture.operator().disableScope(busy, AUDIT));
+          Background.supply(() -> fixture.operator().disableScope(busyScope, AUDIT));
       Waits.untilBlockedBy(fixture.store.database, backend(application));
       application.commit();
       assertThat(disable.get(300, TimeUnit.SECONDS)).isEqualTo(1);
     }
     try (CallerSession application = CallerSession.open(fixture.store.database)) {
-      assertThat(handOff(permitted, application.connection()))
+      assertThat(handOff(job, application.connection()))
           .isEqualTo(OperationResult.failure(Problem.SCOPE_DISABLED));
     }
   }
@@ -126,18 +126,18 @@ class DisableScopeLockTest {
   @Test
   void scopeUnderConstantHandoffs_isDisabled() throws Exception {
     RunningJob first = RunningJob.create(fixture.store.database);
-    String busy = first.scopeId();
+    String busyScope = first.scopeId();
     AtomicBoolean stop = new AtomicBoolean();
     AtomicInteger handoffs = new AtomicInteger();
     CountDownLatch started = new CountDownLatch(8);
     List<CompletableFuture<Void>> clients = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      RunningJob own = RunningJob.create(fixture.store.database, busy);
-      clients.add(Background.run(() -> handOffUntilDisabled(own, stop, handoffs, started)));
+      RunningJob clientJob = RunningJob.create(fixture.store.database, busyScope);
+      clients.add(Background.run(() -> handOffUntilDisabled(clientJob, stop, handoffs, started)));
     }
     try {
       assertThat(started.await(300, TimeUnit.SECONDS)).isTrue();
-      assertThat(fixture.operator().disableScope(busy, AUDIT)).isEqualTo(9);
+      assertThat(fixture.operator().disableScope(busyScope, AUDIT)).isEqualTo(9);
     } finally {
       stop.set(true);
     }

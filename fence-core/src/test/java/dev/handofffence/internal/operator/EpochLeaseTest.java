@@ -51,13 +51,15 @@ class EpochLeaseTest {
   @Test
   void claimOfTheOldEpoch_staysInvalidAfterRelease() throws Exception {
     UUID work = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
-    Claim old = fixture.lease(scope, work);
-    Leases before = new Leases(fixture.store.identity(), old.leaseOwner());
+    Claim oldClaim = fixture.lease(scope, work);
+    Leases oldLeases = new Leases(fixture.store.identity(), oldClaim.leaseOwner());
     fixture.store.rotateEpoch();
     assertChangedOne(release(false));
 
     try (Connection connection = fixture.store.database.runtime().getConnection()) {
-      assertThat(before.finishOne(connection, Outcomes.succeeded(old, null), Duration.ofSeconds(5)))
+      assertThat(
+              oldLeases.finishOne(
+                  connection, Outcomes.succeeded(oldClaim, null), Duration.ofSeconds(5)))
           .isEqualTo(NextState.LATE);
     }
     assertThat(fixture.store.state(work)).isEqualTo("leased");
@@ -65,11 +67,11 @@ class EpochLeaseTest {
 
   private CommandResult release(boolean wasRestored) {
     return wasRestored
-        ? fixture.operator().releaseAfterRestore(ofScope(), TICKET)
-        : fixture.operator().releaseAfterRotation(ofScope(), TICKET);
+        ? fixture.operator().releaseAfterRestore(scopeFilter(), TICKET)
+        : fixture.operator().releaseAfterRotation(scopeFilter(), TICKET);
   }
 
-  private WorkFilter ofScope() {
+  private WorkFilter scopeFilter() {
     return WorkFilter.all().withScope(scope);
   }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Polling for and claiming jobs that are due for reconciliation. */
 class ReconciliationsTest {
 
-  private static final WorkContract<String, String> DEFINITION =
+  private static final WorkContract<String, String> CONTRACT =
       OperatorFixture.definition(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
 
   private final LeaseFixture fixture = new LeaseFixture();
@@ -50,7 +50,7 @@ class ReconciliationsTest {
 
   @Test
   void ambiguousJob_isClaimedOnceWithItsPayload() throws SQLException {
-    UUID work = due(scope);
+    UUID work = dueJob(scope);
     Reconciliations reconciliations = reconciliations();
     Due found = reconciliations.find(dispatcher, 100).get(0);
 
@@ -58,8 +58,8 @@ class ReconciliationsTest {
 
     assertThat(claimed.scope()).isEqualTo(scope);
     assertThat(claimed.workId()).isEqualTo(work);
-    assertThat(claimed.contractName()).isEqualTo(DEFINITION.name());
-    assertThat(claimed.contractVersion()).isEqualTo(String.valueOf(DEFINITION.version()));
+    assertThat(claimed.contractName()).isEqualTo(CONTRACT.name());
+    assertThat(claimed.contractVersion()).isEqualTo(String.valueOf(CONTRACT.version()));
     assertThat(new String(claimed.payload(), StandardCharsets.UTF_8)).isEqualTo("a note");
     assertThat(claimed.attempt()).isEqualTo(1);
     assertThat(claimed.revision()).isEqualTo(fixture.revision(scope, work));
@@ -90,20 +90,20 @@ class ReconciliationsTest {
   @Test
   void backlogOfOneScope_doesNotStarveOthers() throws SQLException {
     for (int i = 0; i < 30; i++) {
-      due(scope);
+      dueJob(scope);
     }
-    List<UUID> quiet = List.of(due(Store.newScope()), due(Store.newScope()));
+    List<UUID> otherJobs = List.of(dueJob(Store.newScope()), dueJob(Store.newScope()));
 
     List<UUID> found = reconciliations().find(dispatcher, 10).stream().map(Due::workId).toList();
 
-    assertThat(found).containsAll(quiet).hasSizeLessThan(10);
+    assertThat(found).containsAll(otherJobs).hasSizeLessThan(10);
   }
 
   @Test
   void polls_resumeUntilEveryJobIsClaimed() throws SQLException {
     List<UUID> all = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
-      all.add(due(i % 2 == 0 ? scope : Store.newScope()));
+      all.add(dueJob(i % 2 == 0 ? scope : Store.newScope()));
     }
     Reconciliations reconciliations = reconciliations();
     List<UUID> claimed = new ArrayList<>();
@@ -121,7 +121,7 @@ class ReconciliationsTest {
 
   @Test
   void lockedRow_isSkipped() throws SQLException {
-    UUID work = due(scope);
+    UUID work = dueJob(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
     try (Connection competitor = fixture.store.database.superuser().getConnection();
         var statement = competitor.createStatement()) {
@@ -136,7 +136,7 @@ class ReconciliationsTest {
 
   @Test
   void jobOfAnOlderEpoch_waitsForItsRelease() throws SQLException {
-    due(scope);
+    dueJob(scope);
     Due found = reconciliations().find(dispatcher, 100).get(0);
     StoreIdentity before = fixture.store.identity();
     fixture.store.rotateEpoch();
@@ -156,12 +156,12 @@ class ReconciliationsTest {
   private static Reconciliations reconciliations(StoreIdentity store) {
     return new Reconciliations(
         store,
-        List.of("notes.other", DEFINITION.name()),
-        List.of("1", String.valueOf(DEFINITION.version())));
+        List.of("notes.other", CONTRACT.name()),
+        List.of("1", String.valueOf(CONTRACT.version())));
   }
 
   /** Creates an ambiguous job that is due for reconciliation. */
-  private UUID due(String tenant) {
+  private UUID dueJob(String tenant) {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, tenant, ProviderSafety.RECONCILE_BEFORE_RETRY);
     makeDue(work);

@@ -82,9 +82,9 @@ class ResolutionTest {
 
   @Test
   void appliedWithManualResolution_needsNoResultForAVoidContract() {
-    WorkContract<String, Void> definition =
+    WorkContract<String, Void> contract =
         WorkContract.of("notes.post", String.class, Void.class, ProviderSafety.MANUAL_RESOLUTION);
-    UUID work = fixture.store.write(scope, definition);
+    UUID work = fixture.store.write(scope, contract);
     fixture.finish(fixture.lease(scope, work), Exit.UNKNOWN);
 
     assertChangedOne(submitEvidence("resolve", work, Evidence.applied(null)));

@@ -85,7 +85,7 @@ class EnqueueBatcherTest {
   @Test
   void failedBatch_isRetriedIndividually() {
     var futures = enqueueBehindBlockedCall(5);
-    gate.fails.set(2); // The second connection is used for the batch.
+    gate.failAtRequest.set(2); // The second connection is used for the batch.
     gate.open();
 
     assertThat(futures).allSatisfy(future -> assertThat(future).succeedsWithin(300, SECONDS));
@@ -95,7 +95,7 @@ class EnqueueBatcherTest {
   @Test
   void retryAfterLostResponse_isNotADuplicate() {
     var futures = enqueueBehindBlockedCall(5);
-    gate.dropsResponse.set(2);
+    gate.dropResponseAtRequest.set(2);
     gate.open();
 
     assertThat(futures)
@@ -111,7 +111,7 @@ class EnqueueBatcherTest {
   void rejectedRetryAfterConnectionFailure_reportsUnavailable() {
     var futures = enqueueBehindBlockedCall(5);
     fixture.disableScope(SCOPE);
-    gate.fails.set(2);
+    gate.failAtRequest.set(2);
     gate.open();
 
     assertThat(futures.subList(1, 6))
@@ -142,7 +142,7 @@ class EnqueueBatcherTest {
   @Test
   void stalledBatch_doesNotBlockLaterBatches() {
     Enqueuer shortWait = withMaxWait(Duration.ofMillis(1));
-    gate.stopped.set(1);
+    gate.requestsToBlock.set(1);
     var stuck = enqueue(shortWait, SCOPE, request("stuck", "one"));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> gate.waiting.get() == 1);
 
@@ -159,7 +159,7 @@ class EnqueueBatcherTest {
   @Test
   void stalledBatch_isRetriedIndividually() {
     Enqueuer shortWait = withMaxWait(Duration.ofMillis(30));
-    gate.stopped.set(2);
+    gate.requestsToBlock.set(2);
     var stuck = enqueue(shortWait, SCOPE, request("stuck", "one"));
     Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> gate.waiting.get() == 1);
     var group =
@@ -178,7 +178,7 @@ class EnqueueBatcherTest {
   @Test
   void singleRequestFailure_propagates() {
     gate.open();
-    gate.fails.set(1);
+    gate.failAtRequest.set(1);
 
     assertThatThrownBy(() -> enqueuer.enqueueAndCommit(SCOPE, List.of(request("k1", "one"))))
         .isInstanceOf(FenceException.class)
@@ -263,11 +263,11 @@ class EnqueueBatcherTest {
   private final class Gate extends AbstractDataSource {
 
     private final CountDownLatch opened = new CountDownLatch(1);
-    private final AtomicInteger stopped = new AtomicInteger(Integer.MAX_VALUE);
+    private final AtomicInteger requestsToBlock = new AtomicInteger(Integer.MAX_VALUE);
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger passed = new AtomicInteger();
-    private final AtomicInteger fails = new AtomicInteger();
-    private final AtomicInteger dropsResponse = new AtomicInteger();
+    private final AtomicInteger failAtRequest = new AtomicInteger();
+    private final AtomicInteger dropResponseAtRequest = new AtomicInteger();
 
     void open() {
       opened.countDown();
@@ -275,19 +275,19 @@ class EnqueueBatcherTest {
 
     @Override
     public Connection getConnection() throws SQLException {
-      if (waiting.getAndIncrement() < stopped.get()) {
+      if (waiting.getAndIncrement() < requestsToBlock.get()) {
         awaitOpen();
       }
       int number = passed.incrementAndGet();
-      if (number == fails.get()) {
+      if (number == failAtRequest.get()) {
         throw new SQLException("Connection refused", "08001");
       }
       Connection connection = database.runtime().getConnection();
-      return number == dropsResponse.get() ? lost(connection) : connection;
+      return number == dropResponseAtRequest.get() ? droppingResponses(connection) : connection;
     }
 
     /** Executes statements but drops their responses. */
-    private Connection lost(Connection connection) {
+    private Connection droppingResponses(Connection connection) {
       return FailingConnections.afterExecution(
           connection, () -> new SQLException("The connection was lost", "08006"));
     }

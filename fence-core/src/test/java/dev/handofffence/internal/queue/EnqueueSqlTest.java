@@ -121,7 +121,7 @@ class EnqueueSqlTest {
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Connection connection = database.runtime().getConnection()) {
       IntStream.range(0, 12).forEach(i -> pages(connection, "warm" + i));
-      Map<String, Integer> few = pages(connection, "few");
+      Map<String, Integer> smallStorePages = pages(connection, "few");
 
       WorkRows.of(database, SEND).inScopes("'tenant-' || n % 5").write(50_000);
       database.execute(
@@ -131,14 +131,14 @@ class EnqueueSqlTest {
               retry_initial, retry_maximum, max_age, attempt_offsets, lease_duration, attempt_timeout, notify_on_completion
           FROM durable.contract, generate_series(1, 5000) AS n
           """);
-      Map<String, Integer> many = pages(connection, "many");
+      Map<String, Integer> largeStorePages = pages(connection, "many");
 
-      assertThat(many)
+      assertThat(largeStorePages)
           .allSatisfy(
               (batch, pages) ->
                   assertThat(pages)
                       .as(batch)
-                      .isLessThanOrEqualTo(2 * few.getOrDefault(batch, 0) + 50));
+                      .isLessThanOrEqualTo(2 * smallStorePages.getOrDefault(batch, 0) + 50));
     }
   }
 

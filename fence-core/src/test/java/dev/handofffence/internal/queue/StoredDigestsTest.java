@@ -118,8 +118,8 @@ class StoredDigestsTest {
         .maxAge(Duration.ofDays(1));
   }
 
-  private static long key(WorkContract<?, ?> definition) {
-    return new ContractRow(definition, Optional.empty()).key();
+  private static long key(WorkContract<?, ?> contract) {
+    return new ContractRow(contract, Optional.empty()).key();
   }
 
   private static String fingerprint(WorkContract<String, String> contract, String payload) {

@@ -78,10 +78,10 @@ final class Chaos {
    * @param check throws on a failure that no injected fault explains
    * @return the count and duration of each fault type
    */
-  String run(Duration time, Runnable check) {
+  String run(Duration duration, Runnable check) {
     startWorkers();
     fleet.awaitStart();
-    long endsAt = System.nanoTime() + time.toNanos();
+    long endsAt = System.nanoTime() + duration.toNanos();
     while (System.nanoTime() - endsAt < 0) {
       for (FaultType fault : round()) {
         if (System.nanoTime() - endsAt < 0) {
@@ -93,7 +93,7 @@ final class Chaos {
       }
     }
     return injected.entrySet().stream()
-        .map(e -> "%s %s".formatted(e.getKey(), text(e.getValue())))
+        .map(e -> "%s %s".formatted(e.getKey(), format(e.getValue())))
         .collect(Collectors.joining(", "));
   }
 
@@ -102,14 +102,14 @@ final class Chaos {
   }
 
   private void injectAndMeasure(FaultType fault) {
-    long from = System.nanoTime();
+    long startedAt = System.nanoTime();
     inject(fault);
     injected
         .computeIfAbsent(fault, any -> new LongSummaryStatistics())
-        .accept(Duration.ofNanos(System.nanoTime() - from).toMillis());
+        .accept(Duration.ofNanos(System.nanoTime() - startedAt).toMillis());
   }
 
-  private static String text(LongSummaryStatistics millis) {
+  private static String format(LongSummaryStatistics millis) {
     return "%d (%.0f ms, at most %d)"
         .formatted(millis.getCount(), millis.getAverage(), millis.getMax());
   }
@@ -153,11 +153,10 @@ final class Chaos {
   private void cancel() {
     int count = context.enqueuedJobs.size();
     if (count > 0) {
-      SoakContext.EnqueuedJob chosen =
+      SoakContext.EnqueuedJob job =
           context.enqueuedJobs.get(count - 1 - random.nextInt(Math.min(count, 60)));
-      AuditInfo unwanted =
-          AuditInfo.reason("unwanted").actor("chaos").commandId("chaos-" + newId());
-      Retries.retry(() -> context.cancel(jobFilter(chosen.scope(), chosen.work()), unwanted));
+      AuditInfo audit = AuditInfo.reason("unwanted").actor("chaos").commandId("chaos-" + newId());
+      Retries.retry(() -> context.cancel(jobFilter(job.scope(), job.work()), audit));
     }
   }
 
@@ -199,10 +198,10 @@ final class Chaos {
   }
 
   /** No worker runs between the restore and the epoch rotation. */
-  private void restore(Instant stateOf) {
+  private void restore(Instant backupTime) {
     fleet.close();
     server.restore();
-    context.observations.restored(stateOf);
+    context.observations.restored(backupTime);
     while (!rotate("restored")) {
       Retries.pause(100);
     }

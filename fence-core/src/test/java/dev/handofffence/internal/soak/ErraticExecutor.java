@@ -65,8 +65,8 @@ record ErraticExecutor(
     throwIf(roll < 0.13, "before the handoff");
     WorkExit<String> exit =
         random.nextBoolean()
-            ? handOffAndSend(work, startMarker, roll, random)
-            : handOffThenSend(work, startMarker, roll, random);
+            ? handOffWithThenSend(work, startMarker, roll, random)
+            : handOffManually(work, startMarker, roll, random);
     return roll < 0.25 && exit instanceof WorkExit.Succeeded<String>
         ? WorkExit.ambiguous("no_answer")
         : exit;
@@ -76,7 +76,7 @@ record ErraticExecutor(
    * Uses {@code thenSend}. The ledger does not reject repeats, so only the library prevents a
    * duplicate effect.
    */
-  private WorkExit<String> handOffAndSend(
+  private WorkExit<String> handOffWithThenSend(
       WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random) {
     return work.handOff(
             tx ->
@@ -91,7 +91,7 @@ record ErraticExecutor(
   }
 
   /** Performs the steps of {@code thenSend} manually. */
-  private WorkExit<String> handOffThenSend(
+  private WorkExit<String> handOffManually(
       WorkContext<String, String> work, String startMarker, double roll, SplittableRandom random)
       throws Exception {
     Optional<WorkExit<String>> refused = handOff(work, random);
@@ -123,7 +123,7 @@ record ErraticExecutor(
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
       try {
-        OperationResult<HandoffResult> decision = decide(transaction, work);
+        OperationResult<HandoffResult> decision = executeFence(transaction, work);
         if (decision instanceof OperationResult.Failure<HandoffResult> refused) {
           return Optional.of(WorkExit.retryBeforeEffect(refused.problem().code()));
         }
@@ -144,7 +144,7 @@ record ErraticExecutor(
     return Optional.empty();
   }
 
-  private OperationResult<HandoffResult> decide(
+  private OperationResult<HandoffResult> executeFence(
       Connection transaction, WorkContext<String, String> work) throws SQLException {
     return work.fence()
         .execute(
@@ -197,7 +197,8 @@ record ErraticExecutor(
 
   /** Sleeps, sometimes past the lease duration and rarely past the attempt timeout. */
   private static void randomDelay(SplittableRandom random, int oneIn) throws InterruptedException {
-    int longest = random.nextInt(oneIn) == 0 ? LONG_MILLIS : SHORT_MILLIS;
-    Thread.sleep(random.nextInt(300 * oneIn) == 0 ? PAST_TIMEOUT_MILLIS : random.nextInt(longest));
+    int maxMillis = random.nextInt(oneIn) == 0 ? LONG_MILLIS : SHORT_MILLIS;
+    Thread.sleep(
+        random.nextInt(300 * oneIn) == 0 ? PAST_TIMEOUT_MILLIS : random.nextInt(maxMillis));
   }
 }

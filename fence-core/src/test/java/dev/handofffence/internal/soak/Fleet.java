@@ -67,7 +67,7 @@ final class Fleet implements AutoCloseable {
 
   /** Returns whether the worker's process is alive. */
   boolean isAlive(UUID worker) {
-    return workers.stream().anyMatch(known -> known.id().equals(worker));
+    return workers.stream().anyMatch(candidate -> candidate.id().equals(worker));
   }
 
   /** Kills the oldest worker, even if it is paused. */
@@ -82,28 +82,28 @@ final class Fleet implements AutoCloseable {
 
   /** Pauses a process until {@link #resumeDue} resumes it. */
   void pauseOne(int millis) {
-    Worker worker = any();
+    Worker worker = randomWorker();
     worker.process().pause();
     pause(worker, worker.process()::resume, millis);
   }
 
   /** Resets a connection before or after the server executes a request. */
   void cutOne() {
-    any().proxy().cut(anyPoint());
+    randomWorker().proxy().cut(randomPoint());
   }
 
   /** Temporarily stalls a connection in one direction. */
   void stallOne(int millis) {
-    Worker worker = any();
-    WireFault stall = worker.proxy().hold(anyPoint());
+    Worker worker = randomWorker();
+    WireFault stall = worker.proxy().hold(randomPoint());
     pause(worker, random.nextBoolean() ? stall::release : stall::cut, millis);
   }
 
-  private WirePoint anyPoint() {
+  private WirePoint randomPoint() {
     return random.nextBoolean() ? WirePoint.before(sql -> true) : WirePoint.after(sql -> true);
   }
 
-  private Worker any() {
+  private Worker randomWorker() {
     return workers.get(random.nextInt(workers.size()));
   }
 

@@ -39,7 +39,7 @@ final class Operators {
     for (ScopeView scope : Retries.retry(operator::scopes)) {
       WorkFilter suspended = WorkFilter.byState(WorkState.SUSPENDED).withScope(scope.scope());
       for (WorkView work : Retries.retry(() -> operator.list(suspended, 1_000))) {
-        changed += decide(operator, work) ? 1 : 0;
+        changed += resolve(operator, work) ? 1 : 0;
       }
     }
     return (int) changed;
@@ -47,28 +47,28 @@ final class Operators {
 
   /** Retries failed jobs, which causes another completion callback for each. */
   void retryFailed(String scope) {
-    AuditInfo again = audit("retry requested");
+    AuditInfo audit = audit("retry requested");
     WorkFilter failed = WorkFilter.byState(WorkState.FAILED).withScope(scope);
-    Retries.retry(() -> context.operator().retry(failed, again));
+    Retries.retry(() -> context.operator().retry(failed, audit));
   }
 
-  private boolean decide(WorkOperator operator, WorkView work) {
+  private boolean resolve(WorkOperator operator, WorkView work) {
     if (context.provider.calls(work.workId()) > 0) {
       return applyCommand(
           work, (filter, audit) -> operator.resolve(filter, Evidence.applied("seen"), audit));
     } else if (!canBeSent(work)) {
       return applyCommand(
               work, (filter, audit) -> operator.resolve(filter, Evidence.notApplied(), audit))
-          || proceed(operator, work);
+          || retryOrCancel(operator, work);
     }
     return isRepeatable(work) && applyCommand(work, operator::retry);
   }
 
   /** Retries or cancels a job that is not ambiguous. */
-  private boolean proceed(WorkOperator operator, WorkView work) {
-    AuditInfo unwanted = audit("unwanted");
+  private boolean retryOrCancel(WorkOperator operator, WorkView work) {
+    AuditInfo audit = audit("unwanted");
     return applyCommand(work, operator::retry)
-        || Retries.retry(() -> context.cancel(filterFor(work), unwanted));
+        || Retries.retry(() -> context.cancel(filterFor(work), audit));
   }
 
   /** Whether a worker that is alive has committed a handoff of the job. */

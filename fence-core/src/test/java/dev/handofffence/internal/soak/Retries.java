@@ -11,7 +11,7 @@ import org.jooq.exception.DataAccessException;
 final class Retries {
 
   private static final long MAX_NANOS = Duration.ofMinutes(2).toNanos();
-  private static final long LONG_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long SLOW_NANOS = Duration.ofSeconds(5).toNanos();
 
   private Retries() {}
 
@@ -21,9 +21,9 @@ final class Retries {
     String lastError = "none";
     while (true) {
       try {
-        T answer = operation.call();
+        T result = operation.call();
         reportSlow(System.nanoTime() - startedAt, lastError);
-        return answer;
+        return result;
       } catch (Exception e) {
         if (!isOutage(e)) {
           throw unchecked(e);
@@ -38,10 +38,10 @@ final class Retries {
 
   /** Only logs, because the machine may simply be busy. */
   private static void reportSlow(long nanos, String lastError) {
-    if (nanos > LONG_NANOS) {
-      String where =
+    if (nanos > SLOW_NANOS) {
+      String caller =
           StackWalker.getInstance().walk(s -> s.skip(2).findFirst().orElseThrow()).toString();
-      WorkSoak.report("%.1f s at %s; last error: %s".formatted(nanos / 1e9, where, lastError));
+      WorkSoak.report("%.1f s at %s; last error: %s".formatted(nanos / 1e9, caller, lastError));
     }
   }
 
@@ -55,8 +55,8 @@ final class Retries {
   }
 
   private static boolean isOutage(Exception e) {
-    if (e instanceof FenceException refused) {
-      return refused.problem() == Problem.STORE_UNAVAILABLE;
+    if (e instanceof FenceException fenceException) {
+      return fenceException.problem() == Problem.STORE_UNAVAILABLE;
     }
     return e instanceof DataAccessException || isFromTestQuery(e);
   }
@@ -66,6 +66,8 @@ final class Retries {
   }
 
   private static RuntimeException unchecked(Exception e) {
-    return e instanceof RuntimeException known ? known : new IllegalStateException(e);
+    return e instanceof RuntimeException runtimeException
+        ? runtimeException
+        : new IllegalStateException(e);
   }
 }

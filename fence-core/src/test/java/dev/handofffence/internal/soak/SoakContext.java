@@ -30,8 +30,8 @@ final class SoakContext implements AutoCloseable {
   final Provider provider;
   final List<String> scopes = new CopyOnWriteArrayList<>();
   final List<EnqueuedJob> enqueuedJobs = new CopyOnWriteArrayList<>();
-  private final HikariDataSource operators;
-  private final HikariDataSource applications;
+  private final HikariDataSource operatorPool;
+  private final HikariDataSource runtimePool;
   private volatile StoreIdentity store;
   private final AtomicInteger deployment = new AtomicInteger();
   private int scopeCount;
@@ -43,8 +43,8 @@ final class SoakContext implements AutoCloseable {
     this.database = database;
     this.provider = Provider.start(observations, database);
     this.store = database.store();
-    this.operators = SoakWorker.pool(database.operator(), 2);
-    this.applications = SoakWorker.pool(database.runtime(), 2);
+    this.operatorPool = SoakWorker.pool(database.operator(), 2);
+    this.runtimePool = SoakWorker.pool(database.runtime(), 2);
     Ledger.create(database);
     for (int i = 0; i < SCOPES; i++) {
       openScope();
@@ -80,26 +80,26 @@ final class SoakContext implements AutoCloseable {
 
   WorkQueue queue() {
     var active = store;
-    return WorkQueue.builder(applications).storeId(active.storeId()).epoch(active.epoch()).build();
+    return WorkQueue.builder(runtimePool).storeId(active.storeId()).epoch(active.epoch()).build();
   }
 
   WorkOperator operator() {
-    return WorkOperator.of(operators);
+    return WorkOperator.of(operatorPool);
   }
 
   /** Disables a scope unless the lock wait times out. */
   void disable(String scope, Duration timeout) {
-    AuditInfo decision = AuditInfo.reason("gone").actor("chaos").commandId("gone");
-    new ScopeDisabler(store, operators).disable(scope, decision, timeout);
+    AuditInfo audit = AuditInfo.reason("gone").actor("chaos").commandId("gone");
+    new ScopeDisabler(store, operatorPool).disable(scope, audit, timeout);
   }
 
   /** Cancels a job and records the acknowledgment. Returns whether it was canceled. */
-  boolean cancel(WorkFilter work, AuditInfo decision) {
-    boolean isDone = operator().cancel(work, decision).changed() > 0;
+  boolean cancel(WorkFilter work, AuditInfo audit) {
+    boolean isCanceled = operator().cancel(work, audit).changed() > 0;
     operator()
         .list(work.withState(WorkState.CANCELED), 1)
         .forEach(w -> observations.canceled(w.workId()));
-    return isDone;
+    return isCanceled;
   }
 
   WorkStore administration() {
@@ -109,7 +109,7 @@ final class SoakContext implements AutoCloseable {
   @Override
   public void close() {
     provider.close();
-    operators.close();
-    applications.close();
+    operatorPool.close();
+    runtimePool.close();
   }
 }

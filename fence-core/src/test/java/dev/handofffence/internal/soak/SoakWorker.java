@@ -83,7 +83,7 @@ final class SoakWorker {
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.definition(safety, deployment))
-                .map(work -> new ErraticExecutor(work, application, provider, faults, seed))
+                .map(contract -> new ErraticExecutor(contract, application, provider, faults, seed))
                 .toArray(ErraticExecutor[]::new));
   }
 

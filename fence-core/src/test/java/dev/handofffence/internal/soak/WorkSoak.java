@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
 class WorkSoak {
 
-  private static final Duration DRAIN = Duration.ofMinutes(30);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(30);
 
-  private final Duration time =
+  private final Duration duration =
       Duration.ofMillis(
           (long) (Double.parseDouble(System.getProperty("soak.minutes", "10")) * 60_000));
   private final long seed =
@@ -39,18 +39,18 @@ class WorkSoak {
 
   @Test
   void history_isValidAfterFaults() throws Exception {
-    report("seed " + seed + ", " + time + "; repeat with -Dsoak.seed=" + seed);
+    report("seed " + seed + ", " + duration + "; repeat with -Dsoak.seed=" + seed);
     try (PostgresServer server = PostgresServer.startDurable();
         DurableDatabase database = DurableDatabase.create(server)) {
       try (SoakContext context = new SoakContext(database);
           Fleet fleet = new Fleet(context, server, seed)) {
         Traffic traffic = new Traffic(context, seed);
-        Background<Integer> commands = Background.start(traffic::run);
+        Background<Integer> producer = Background.start(traffic::run);
         Chaos chaos = new Chaos(context, server, fleet, seed);
-        report("Injected faults: " + chaos.run(time, () -> check(fleet, commands)));
+        report("Injected faults: " + chaos.run(duration, () -> check(fleet, producer)));
         traffic.stop();
-        report("Enqueue requests: " + commands.result());
-        settle(context, fleet);
+        report("Enqueue requests: " + producer.result());
+        finishRemainingJobs(context, fleet);
         context.observations.markQuiescent();
         report("Jobs: " + summary(database) + ", effects " + context.provider.effects());
         report("History: " + events(database));
@@ -64,16 +64,16 @@ class WorkSoak {
     }
   }
 
-  private static void check(Fleet fleet, Background<?> commands) {
+  private static void check(Fleet fleet, Background<?> producer) {
     fleet.check();
-    if (commands.isDone()) {
-      throw new AssertionError("Traffic stopped unexpectedly", failureOf(commands));
+    if (producer.isDone()) {
+      throw new AssertionError("Traffic stopped unexpectedly", failureOf(producer));
     }
   }
 
-  private static Throwable failureOf(Background<?> ended) {
+  private static Throwable failureOf(Background<?> task) {
     try {
-      return new IllegalStateException("with " + ended.result());
+      return new IllegalStateException("with " + task.result());
     } catch (Exception | AssertionError e) {
       return e;
     }
@@ -83,9 +83,9 @@ class WorkSoak {
    * Finishes the remaining jobs: drains the queue, kills the workers so that nothing more can be
    * sent, and resolves suspended jobs.
    */
-  private static void settle(SoakContext context, Fleet fleet) {
+  private static void finishRemainingJobs(SoakContext context, Fleet fleet) {
     Operators operators = new Operators(context, fleet);
-    long deadline = System.nanoTime() + DRAIN.toNanos();
+    long deadline = System.nanoTime() + DRAIN_TIMEOUT.toNanos();
     while (count(context.database, "true") > 0 && System.nanoTime() - deadline < 0) {
       fleet.close();
       Retries.pause(500); // requests of killed workers may still be in transit

@@ -68,13 +68,13 @@ class RoundTripTest {
 
   @Test
   void prepareThresholdZero_isRespected() throws SQLException {
-    try (Connection usual = database.runtime().getConnection();
+    try (Connection direct = database.runtime().getConnection();
         Connection behindAPooler = database.runtimeWith("prepareThreshold=0").getConnection()) {
-      roundTrip(1).executePrepared(usual);
+      roundTrip(1).executePrepared(direct);
       roundTrip(1).executePrepared(behindAPooler);
 
-      assertThat(prepared(usual)).isEqualTo(1);
-      assertThat(prepared(behindAPooler)).isEqualTo(0);
+      assertThat(countPrepared(direct)).isEqualTo(1);
+      assertThat(countPrepared(behindAPooler)).isEqualTo(0);
     }
   }
 
@@ -86,10 +86,10 @@ class RoundTripTest {
           .forEach(script -> roundTrip.add(script, new Binds()));
       roundTrip.send(connection, null);
     }
-    return prepared(connection);
+    return countPrepared(connection);
   }
 
-  private static int prepared(Connection connection) throws SQLException {
+  private static int countPrepared(Connection connection) throws SQLException {
     try (var statement = connection.createStatement();
         var rows = statement.executeQuery("SELECT count(*) FROM pg_prepared_statements")) {
       rows.next();

@@ -44,7 +44,7 @@ class RowDecoderTest {
   private static final int AS_BINARY = -1;
 
   private static final DataType<DispatchState> STATE = DISPATCH.STATE.getDataType();
-  private static final DataType<Duration> LENGTH = CONTRACT.LEASE_DURATION.getDataType();
+  private static final DataType<Duration> INTERVAL = CONTRACT.LEASE_DURATION.getDataType();
 
   @AfterAll
   static void close() {
@@ -73,7 +73,7 @@ class RowDecoderTest {
                 "1066-10-14 09:00:00+00"),
             values(STATE, "durable.dispatch_state", "leased"),
             values(
-                LENGTH,
+                INTERVAL,
                 "interval",
                 "0",
                 "45 days 01:02:03.000001",
@@ -84,7 +84,7 @@ class RowDecoderTest {
             values(SQLDataType.INTEGER.array(), "integer[]", "{1,NULL}"),
             values(SQLDataType.BIGINT.array(), "bigint[]", "{1,NULL}"),
             values(SQLDataType.UUID.array(), "uuid[]", "{f81d4fae-7dec-11d0-a765-00a0c91e6bf6}"))
-        .flatMap(some -> some)
+        .flatMap(fields -> fields)
         .flatMap(
             value ->
                 IntStream.of(AS_TEXT, AS_BINARY)
@@ -99,25 +99,25 @@ class RowDecoderTest {
   @ParameterizedTest
   @MethodSource("values")
   void value_matchesJooq(Field<?> field, int transfer) throws SQLException {
-    Object ours = query(field, transfer, rows -> decode(rows, field).get(0).get(field));
+    Object actual = query(field, transfer, rows -> decode(rows, field).get(0).get(field));
     Object decodedByJooq =
         query(
             field,
             transfer,
             rows -> DSL.using(SQLDialect.POSTGRES).fetch(rows, field).get(0).get(field));
 
-    assertThat(ours).isEqualTo(decodedByJooq);
+    assertThat(actual).isEqualTo(decodedByJooq);
   }
 
   /** jOOQ applies one sign to all components of an interval. */
   @ParameterizedTest
   @CsvSource({"1 day -00:00:00.25, PT23H59M59.75S", "-1 day 01:00:00, PT-23H"})
-  void mixedSignInterval_isSummed(String text, Duration length) throws SQLException {
-    Field<Duration> interval = field("{0}::interval", LENGTH, inline(text));
+  void mixedSignInterval_isSummed(String text, Duration expected) throws SQLException {
+    Field<Duration> interval = field("{0}::interval", INTERVAL, inline(text));
 
     Duration read = query(interval, AS_TEXT, rows -> decode(rows, interval).get(0).get(interval));
 
-    assertThat(read).isEqualTo(length);
+    assertThat(read).isEqualTo(expected);
   }
 
   @Test
@@ -139,7 +139,7 @@ class RowDecoderTest {
   @ParameterizedTest
   @CsvSource({"1 month", "-1 year"})
   void intervalWithoutAnExactLength_isRefused(String text) {
-    Field<Duration> month = field("{0}::interval", LENGTH, inline(text));
+    Field<Duration> month = field("{0}::interval", INTERVAL, inline(text));
 
     assertThatThrownBy(() -> query(month, AS_TEXT, rows -> decode(rows, month)))
         .isInstanceOf(IllegalArgumentException.class)
@@ -149,18 +149,18 @@ class RowDecoderTest {
   @ParameterizedTest
   @CsvSource({"infinity, 0", "infinity, -1", "-infinity, 0", "-infinity, -1"})
   void infiniteTime_isRefused(String text, int transfer) {
-    Field<Instant> never = field("{0}::timestamptz", SQLDataType.INSTANT, inline(text));
+    Field<Instant> infinite = field("{0}::timestamptz", SQLDataType.INSTANT, inline(text));
 
-    assertThatThrownBy(() -> query(never, transfer, rows -> decode(rows, never)))
+    assertThatThrownBy(() -> query(infinite, transfer, rows -> decode(rows, infinite)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("infinite");
   }
 
   @Test
   void unknownEnumLabel_isRejected() {
-    Field<DispatchState> later = field("'petrified'::text", STATE);
+    Field<DispatchState> unknownState = field("'petrified'::text", STATE);
 
-    assertThatThrownBy(() -> query(later, AS_TEXT, rows -> decode(rows, later)))
+    assertThatThrownBy(() -> query(unknownState, AS_TEXT, rows -> decode(rows, unknownState)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("DispatchState has no constant petrified");
   }
@@ -220,23 +220,23 @@ class RowDecoderTest {
   }
 
   @FunctionalInterface
-  private interface Reading<T extends @Nullable Object> {
+  private interface ResultSetReader<T extends @Nullable Object> {
     T read(ResultSet rows) throws SQLException;
   }
 
   private static <T extends @Nullable Object> T query(
-      Field<?> field, int transfer, Reading<T> reading) throws SQLException {
-    return queryAll(List.of(field), transfer, reading);
+      Field<?> field, int transfer, ResultSetReader<T> reader) throws SQLException {
+    return queryAll(List.of(field), transfer, reader);
   }
 
   private static <T extends @Nullable Object> T queryAll(
-      List<Field<?>> fields, int transfer, Reading<T> reading) throws SQLException {
+      List<Field<?>> fields, int transfer, ResultSetReader<T> reader) throws SQLException {
     String sql = DSL.using(SQLDialect.POSTGRES).renderInlined(DSL.select(fields));
     try (Connection connection = DATABASE.superuser().getConnection();
         PreparedStatement statement = connection.prepareStatement(sql)) {
       statement.unwrap(PGStatement.class).setPrepareThreshold(transfer);
       statement.execute();
-      return reading.read(Objects.requireNonNull(statement.getResultSet()));
+      return reader.read(Objects.requireNonNull(statement.getResultSet()));
     }
   }
 }

@@ -30,15 +30,15 @@ class TimesTest {
     "2026-10-24T12:00:00Z, PT4800H",
     "2026-03-28T12:00:00Z, PT0.000001S",
   })
-  void sum_isExactAcrossDaylightSavingTransition(Instant time, Duration length)
+  void sum_isExactAcrossDaylightSavingTransition(Instant time, Duration duration)
       throws SQLException {
     Field<Duration> interval =
         field(
             "{0} * interval '1 microsecond'",
-            CONTRACT.LEASE_DURATION.getDataType(), inline(TimeUnit.MICROSECONDS.convert(length)));
+            CONTRACT.LEASE_DURATION.getDataType(), inline(TimeUnit.MICROSECONDS.convert(duration)));
 
-    assertThat(ask(Times.plus(inline(time, SQLDataType.INSTANT), interval)))
-        .isEqualTo(time.plus(length));
+    assertThat(evaluate(Times.plus(inline(time, SQLDataType.INSTANT), interval)))
+        .isEqualTo(time.plus(duration));
   }
 
   @ParameterizedTest
@@ -50,12 +50,12 @@ class TimesTest {
         "2199-12-31T23:59:59.000001Z"
       })
   void conversionToSeconds_isLossless(Instant time) throws SQLException {
-    double seconds = ask(Times.seconds(inline(time, SQLDataType.INSTANT)));
+    double seconds = evaluate(Times.seconds(inline(time, SQLDataType.INSTANT)));
 
-    assertThat(ask(Times.since1970(inline(seconds)))).isEqualTo(time);
+    assertThat(evaluate(Times.since1970(inline(seconds)))).isEqualTo(time);
   }
 
-  private static <T> T ask(Field<T> field) throws SQLException {
+  private static <T> T evaluate(Field<T> field) throws SQLException {
     try (Connection connection = PostgresServer.shared().superuser("postgres").getConnection();
         var statement = connection.createStatement()) {
       statement.execute("SET TIME ZONE 'Europe/Berlin'");

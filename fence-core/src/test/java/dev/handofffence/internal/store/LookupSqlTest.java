@@ -24,21 +24,21 @@ class LookupSqlTest {
   @Test
   void lookup_doesNotScanScopeThatHasGrown() throws SQLException {
     WorkRows rows = WorkRows.of(database, SEND).in(TENANT);
-    UUID only = rows.write();
+    UUID firstJob = rows.write();
     database.execute("VACUUM ANALYZE");
     try (Connection before = database.runtime().getConnection()) {
       for (int i = 0; i < 12; i++) {
-        find(before, only);
+        find(before, firstJob);
       }
-      long few = find(before, only);
+      long baselinePages = find(before, firstJob);
 
       rows.write(20_000);
-      UUID wanted = rows.write();
+      UUID middleJob = rows.write();
       rows.write(20_000);
 
-      assertThat(find(before, wanted)).as("with its old plan").isLessThan(few + 50);
+      assertThat(find(before, middleJob)).as("with its old plan").isLessThan(baselinePages + 50);
       try (Connection after = database.runtime().getConnection()) {
-        assertThat(find(after, wanted)).as("with a new plan").isLessThan(few + 50);
+        assertThat(find(after, middleJob)).as("with a new plan").isLessThan(baselinePages + 50);
       }
     }
   }

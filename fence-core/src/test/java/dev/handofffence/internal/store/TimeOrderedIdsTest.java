@@ -25,8 +25,8 @@ class TimeOrderedIdsTest {
   void ids_areUniqueWithinAMillisecond() {
     TimeOrderedIds ids = new TimeOrderedIds(InstantSource.fixed(Instant.EPOCH));
 
-    List<UUID> made = Stream.generate(ids::next).limit(10_000).toList();
+    List<UUID> generated = Stream.generate(ids::next).limit(10_000).toList();
 
-    assertThat(made).doesNotHaveDuplicates();
+    assertThat(generated).doesNotHaveDuplicates();
   }
 }

@@ -42,12 +42,12 @@ class WorkReaderTest {
   @Test
   @SuppressWarnings("NullAway") // simulates an application without null checks
   void upgradeToNull_isRefused() {
-    WorkContract<Integer, Void> careless =
+    WorkContract<Integer, Void> nullUpgrade =
         WorkContract.of("count", Integer.class, Void.class, ProviderSafety.IDEMPOTENT)
             .version(2)
             .upgrade(1, String.class, old -> null);
 
-    assertUnreadable(careless, "1", "text", "7");
+    assertUnreadable(nullUpgrade, "1", "text", "7");
   }
 
   private static void assertUnreadable(

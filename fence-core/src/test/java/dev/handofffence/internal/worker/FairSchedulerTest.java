@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Round-robin scheduling, tested with a fake clock. */
 class FairSchedulerTest {
 
-  private static final short USUAL = 4;
+  private static final short NORMAL = 4;
   private static final short URGENT = 0;
   private static final long DUE = TimeUnit.DAYS.toMicros(20_000);
 
@@ -57,7 +57,7 @@ class FairSchedulerTest {
 
   @Test
   void partitionBelowItsQuota_isDropped() {
-    Partition partition = new Partition(1, 1, USUAL);
+    Partition partition = new Partition(1, 1, NORMAL);
     scheduler.add(List.of(partition));
     selected();
     scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
@@ -77,7 +77,7 @@ class FairSchedulerTest {
   /** A notification does not identify the partition. */
   @Test
   void notification_reactivatesRecentlyEmptiedPartitions() {
-    Partition partition = new Partition(1, 1, USUAL);
+    Partition partition = new Partition(1, 1, NORMAL);
     scheduler.add(List.of(partition));
     selected();
     scheduler.recordClaims(List.of(work(partition)), 8, 8, 1);
@@ -88,22 +88,22 @@ class FairSchedulerTest {
 
   @Test
   void highestPriority_isClaimedUntilEmpty() {
-    Partition usual = new Partition(1, 1, USUAL);
+    Partition normal = new Partition(1, 1, NORMAL);
     Partition urgent = new Partition(1, 1, URGENT);
-    Partition other = new Partition(1, 2, USUAL);
-    scheduler.add(List.of(usual, urgent, other));
+    Partition other = new Partition(1, 2, NORMAL);
+    scheduler.add(List.of(normal, urgent, other));
     assertThat(selected()).containsExactly(urgent, other);
     scheduler.recordClaims(oneOfEach(List.of(urgent, other)), 10, 1, 1);
     assertThat(selected()).containsExactly(urgent, other);
     scheduler.recordClaims(oneOfEach(List.of(other)), 10, 1, 1);
-    assertThat(selected()).containsExactlyInAnyOrder(usual, other);
+    assertThat(selected()).containsExactlyInAnyOrder(normal, other);
   }
 
   @Test
   void claim_combinesOnlyCompatibleContracts() {
-    Partition first = new Partition(1, 1, USUAL);
-    Partition second = new Partition(1, 2, USUAL);
-    Partition other = new Partition(2, 1, USUAL);
+    Partition first = new Partition(1, 1, NORMAL);
+    Partition second = new Partition(1, 2, NORMAL);
+    Partition other = new Partition(2, 1, NORMAL);
     scheduler.add(List.of(first, second, other));
     assertThat(scheduler.nextContract()).isEqualTo(1);
     assertThat(scheduler.next(contract -> contract == 1))
@@ -113,25 +113,25 @@ class FairSchedulerTest {
 
   @Test
   void claim_resumesAtTheCursor() {
-    Partition partition = new Partition(1, 1, USUAL);
+    Partition partition = new Partition(1, 1, NORMAL);
     scheduler.add(List.of(partition));
-    assertThat(start()).isEqualTo(PartitionCursor.FIRST);
+    assertThat(nextPosition()).isEqualTo(PartitionCursor.FIRST);
     scheduler.recordClaims(
         List.of(ClaimedWorkFixture.of(partition, DUE), ClaimedWorkFixture.of(partition, DUE - 1)),
         2,
         2,
         1);
-    assertThat(start()).isEqualTo(DUE);
+    assertThat(nextPosition()).isEqualTo(DUE);
   }
 
   /** Late commits and released jobs can appear behind the cursor. */
   @Test
   void claim_rewindsEvery100MillisAndRescansEverySecond() {
-    Partition partition = new Partition(1, 1, USUAL);
+    Partition partition = new Partition(1, 1, NORMAL);
     scheduler.add(List.of(partition));
     List<Long> starts = new ArrayList<>();
     for (int i = 0; i <= 100; i++) {
-      starts.add(start());
+      starts.add(nextPosition());
       scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, 1);
       now += TimeUnit.MILLISECONDS.toNanos(20);
     }
@@ -143,19 +143,19 @@ class FairSchedulerTest {
   /** A long transaction prevents vacuum from removing dead rows at the start of a partition. */
   @Test
   void slowRescan_runsLessOften() {
-    Partition partition = new Partition(1, 1, USUAL);
+    Partition partition = new Partition(1, 1, NORMAL);
     scheduler.add(List.of(partition));
-    start();
+    nextPosition();
     scheduler.recordClaims(
         List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, TimeUnit.MILLISECONDS.toNanos(100));
     now += TimeUnit.SECONDS.toNanos(9);
-    assertThat(start()).isNotEqualTo(PartitionCursor.FIRST);
+    assertThat(nextPosition()).isNotEqualTo(PartitionCursor.FIRST);
     scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, DUE)), 1, 1, 1);
     now += TimeUnit.SECONDS.toNanos(2);
-    assertThat(start()).isEqualTo(PartitionCursor.FIRST);
+    assertThat(nextPosition()).isEqualTo(PartitionCursor.FIRST);
   }
 
-  private long start() {
+  private long nextPosition() {
     return scheduler.next(contract -> true).get(0).position();
   }
 
@@ -164,7 +164,7 @@ class FairSchedulerTest {
   }
 
   private static List<Partition> partitions(int count) {
-    return IntStream.range(0, count).mapToObj(scope -> new Partition(1, scope, USUAL)).toList();
+    return IntStream.range(0, count).mapToObj(scope -> new Partition(1, scope, NORMAL)).toList();
   }
 
   private static List<ClaimedWork> oneOfEach(List<Partition> partitions) {

@@ -19,13 +19,13 @@ class LoopTest {
 
   private static final long HOUR = TimeUnit.HOURS.toNanos(1);
 
-  private final BlockingQueue<Throwable> next = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Throwable> pendingFailures = new LinkedBlockingQueue<>();
   private final AtomicInteger steps = new AtomicInteger();
   private final Loop loop = new Loop("test", "Testing", this::step, () -> {});
 
   private long step() throws Exception {
     steps.incrementAndGet();
-    Throwable failure = next.poll();
+    Throwable failure = pendingFailures.poll();
     if (failure instanceof Error error) {
       throw error;
     } else if (failure instanceof Exception exception) {
@@ -50,7 +50,7 @@ class LoopTest {
             new SQLException("gone", "08006"),
             new IllegalStateException("a mistake"),
             new UndescribableException());
-    next.addAll(failures);
+    pendingFailures.addAll(failures);
     loop.start();
     awaitSteps(failures.size() + 1);
     WorkerConditions.until(() -> loop.issue() == null);

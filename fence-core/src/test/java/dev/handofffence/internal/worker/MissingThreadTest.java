@@ -35,7 +35,7 @@ class MissingThreadTest {
 
   @Test
   void completionCallback_isRetried() throws Exception {
-    Listening executor = new Listening();
+    RecordingCallback executor = new RecordingCallback();
     Worker.Builder builder = store.builder().register(executor);
     UUID work = store.enqueue(executor.contract());
     store
@@ -63,17 +63,17 @@ class MissingThreadTest {
   void cancellationAfterLeaseLoss_isRetried() {
     CountDownLatch running = new CountDownLatch(1);
     CountDownLatch notified = new CountDownLatch(1);
-    WorkContract<String, String> definition =
+    WorkContract<String, String> contract =
         Store.definition(ProviderSafety.IDEMPOTENT).leaseDuration(Duration.ofSeconds(1));
-    Body<String, String> listening =
+    Body<String, String> awaitsCancellation =
         work -> {
           running.countDown();
           work.cancellation().onCancel(notified::countDown);
           notified.await();
           return WorkExit.retryBeforeEffect("stopped");
         };
-    UUID work = store.enqueue(definition);
-    WorkerContext context = ((WorkerBuilder) store.worker(definition, listening)).context();
+    UUID work = store.enqueue(contract);
+    WorkerContext context = ((WorkerBuilder) store.worker(contract, awaitsCancellation)).context();
     try (Worker worker =
         DefaultWorker.start(withSignals(context, failingOnce(context.signals())))) {
       WorkerConditions.until(() -> running.getCount() == 0);
@@ -108,7 +108,7 @@ class MissingThreadTest {
         context.events());
   }
 
-  private static final class Listening
+  private static final class RecordingCallback
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
     private final List<UUID> notified = new CopyOnWriteArrayList<>();

@@ -42,18 +42,18 @@ public final class DurationConverter extends AbstractConverter<YearToSecond, Dur
   }
 
   @Override
-  public @Nullable YearToSecond to(@Nullable Duration length) {
-    if (length == null) {
+  public @Nullable YearToSecond to(@Nullable Duration duration) {
+    if (duration == null) {
       return null;
     }
-    Duration size = length.abs();
+    Duration magnitude = duration.abs();
     DayToSecond time =
         new DayToSecond(
             0,
-            Math.toIntExact(size.toHours()),
-            size.toMinutesPart(),
-            size.toSecondsPart(),
-            size.toNanosPart());
-    return new YearToSecond(new YearToMonth(), length.isNegative() ? time.neg() : time);
+            Math.toIntExact(magnitude.toHours()),
+            magnitude.toMinutesPart(),
+            magnitude.toSecondsPart(),
+            magnitude.toNanosPart());
+    return new YearToSecond(new YearToMonth(), duration.isNegative() ? time.neg() : time);
   }
 }

@@ -17,8 +17,8 @@ class DurationConverterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PT0S", "PT0.000001S", "PT1.999999S", "PT36H", "PT1080H", "PT-0.25S"})
-  void duration_survivesARoundTrip(Duration length) {
-    assertThat(converter.from(converter.to(length))).isEqualTo(length);
+  void duration_survivesARoundTrip(Duration duration) {
+    assertThat(converter.from(converter.to(duration))).isEqualTo(duration);
   }
 
   @Test

@@ -9,13 +9,13 @@ import java.util.List;
 record ApiBaseline(RailRun run, Publication publication) {
 
   /** Must differ from the published version, or Maven compares the build with itself. */
-  private static final String NEXT = "0.1.1";
+  private static final String NEXT_VERSION = "0.1.1";
 
   /** Declares a public method that can be hidden without breaking compilation. */
   private static final String CLASS = "fence-core/src/main/java/dev/handofffence/Problem.java";
 
   private static final String METHOD = "URI docs()";
-  private static final String REASON = "binary incompatible changes found";
+  private static final String EXPECTED_ERROR = "binary incompatible changes found";
 
   /** Modifies the source copy, so this must be the last step that uses it. */
   void compare() throws IOException {
@@ -23,7 +23,7 @@ record ApiBaseline(RailRun run, Publication publication) {
     removeMethod();
     String step = "api without a method";
     boolean passes = run.tryMaven(step, publication.source(), arguments()) == 0;
-    if (passes || !Files.readString(run.log(step)).contains(REASON)) {
+    if (passes || !Files.readString(run.log(step)).contains(EXPECTED_ERROR)) {
       throw new RailException(step + " was not reported as incompatible");
     }
   }
@@ -42,7 +42,7 @@ record ApiBaseline(RailRun run, Publication publication) {
     return List.of(
         "verify",
         "-Dapi.baseline=" + publication.repository().version(),
-        "-Drevision=" + NEXT,
+        "-Drevision=" + NEXT_VERSION,
         "-Dmaven.test.skip",
         "-Dmaven.repo.local=" + publication.repository().folder(),
         "-pl",

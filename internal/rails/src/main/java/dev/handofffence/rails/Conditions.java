@@ -37,26 +37,26 @@ final class Conditions {
   }
 
   /** Requires at least one server, and a matching property on every server. */
-  static void everyServer(RailRun run, String fact, String pattern) {
-    require(run.servers(), fact, pattern);
+  static void everyServer(RailRun run, String property, String pattern) {
+    require(run.servers(), property, pattern);
   }
 
   /** Like {@link #everyServer}, but ignores servers dedicated to one test. */
-  static void everySharedServer(RailRun run, String fact, String pattern) {
+  static void everySharedServer(RailRun run, String property, String pattern) {
     require(
         run.servers().stream().filter(server -> !"one test".equals(server.get("users"))).toList(),
-        fact,
+        property,
         pattern);
   }
 
-  private static void require(List<Map<String, String>> servers, String fact, String pattern) {
+  private static void require(List<Map<String, String>> servers, String property, String pattern) {
     if (servers.isEmpty()) {
       throw new RailException("no test recorded its server");
     }
     for (Map<String, String> server : servers) {
-      String value = Objects.toString(server.get(fact));
+      String value = Objects.toString(server.get(property));
       if (!value.matches(pattern)) {
-        throw new RailException("a server's " + fact + " is " + value + ", not " + pattern);
+        throw new RailException("a server's " + property + " is " + value + ", not " + pattern);
       }
     }
   }

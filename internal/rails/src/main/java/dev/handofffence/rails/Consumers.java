@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /** Builds applications that resolve the library from a Maven repository. */
 final class Consumers {
 
-  private static final String TEST = "src/test/java/dev/handofffence/shop/";
+  private static final String TEST_DIRECTORY = "src/test/java/dev/handofffence/shop/";
 
   /** Tutorial tests, which need this repository's docs directory. */
   private static final List<String> TUTORIAL_TESTS =
@@ -42,20 +42,20 @@ final class Consumers {
    * Builds and tests consumer-it.
    *
    * @param modular whether to use the module path
-   * @param more additional Maven arguments, which override the defaults
+   * @param extraArguments additional Maven arguments, which override the defaults
    */
-  void application(String name, boolean modular, String... more) throws IOException {
+  void application(String name, boolean modular, String... extraArguments) throws IOException {
     Path project = run.path(name.replaceAll("\\W+", "-"));
     Folders.copy(application.resolve("src"), project.resolve("src"));
     Folders.copy(packed.resolve("application"), project);
     for (String test : TUTORIAL_TESTS) {
-      Files.delete(project.resolve(TEST + test + ".java"));
+      Files.delete(project.resolve(TEST_DIRECTORY + test + ".java"));
     }
     if (!modular) {
       Files.delete(project.resolve("src/main/java/module-info.java"));
     }
     List<String> all = new ArrayList<>(List.of("-Dfence.modular=" + modular));
-    all.addAll(List.of(more));
+    all.addAll(List.of(extraArguments));
     verify("consumer " + name, project, all.toArray(String[]::new));
   }
 
@@ -66,9 +66,9 @@ final class Consumers {
     verify("consumer plain", project);
   }
 
-  private void verify(String step, Path project, String... more) throws IOException {
+  private void verify(String step, Path project, String... extraArguments) throws IOException {
     try {
-      run.maven(step, project, arguments("verify", more));
+      run.maven(step, project, arguments("verify", extraArguments));
     } finally {
       run.collectResults(project);
     }
@@ -79,8 +79,8 @@ final class Consumers {
     return packed;
   }
 
-  List<String> arguments(String goal, String... more) {
-    return Stream.of(Stream.of(goal), arguments.stream(), Stream.of(more))
+  List<String> arguments(String goal, String... extraArguments) {
+    return Stream.of(Stream.of(goal), arguments.stream(), Stream.of(extraArguments))
         .flatMap(part -> part)
         .toList();
   }

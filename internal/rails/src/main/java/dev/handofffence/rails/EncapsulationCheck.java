@@ -28,7 +28,7 @@ record EncapsulationCheck(RailRun run, Consumers consumers) {
           "ImplementsTheToken", "class is not allowed to extend sealed class",
           "MakesAFence", "InvocationFence is not public in dev.handofffence.internal.handoff");
 
-  void attempt() throws IOException {
+  void verify() throws IOException {
     run.maven("encapsulation control", project("allowed"), consumers.arguments("compile"));
     mustFail("modular", MODULAR);
     mustFail("classpath", CLASSPATH);
@@ -47,23 +47,25 @@ record EncapsulationCheck(RailRun run, Consumers consumers) {
     return project;
   }
 
-  private void mustFail(String kind, Map<String, String> reasons) throws IOException {
+  private void mustFail(String kind, Map<String, String> expectedErrors) throws IOException {
     String step = "encapsulation " + kind;
     if (run.tryMaven(step, project(kind), consumers.arguments("compile")) == 0) {
       throw new RailException(step + " compiles");
     }
-    Map<String, String> seen = errors(run.log(step));
+    Map<String, String> actualErrors = errors(run.log(step));
     boolean isAsExpected =
-        seen.keySet().equals(reasons.keySet())
-            && seen.entrySet().stream()
-                .allMatch(error -> error.getValue().contains(reason(reasons, error.getKey())));
+        actualErrors.keySet().equals(expectedErrors.keySet())
+            && actualErrors.entrySet().stream()
+                .allMatch(
+                    error ->
+                        error.getValue().contains(expectedError(expectedErrors, error.getKey())));
     if (!isAsExpected) {
-      throw new RailException(step + " failed with unexpected errors: " + seen);
+      throw new RailException(step + " failed with unexpected errors: " + actualErrors);
     }
   }
 
-  private static String reason(Map<String, String> reasons, String file) {
-    return Objects.requireNonNull(reasons.get(file), file);
+  private static String expectedError(Map<String, String> expectedErrors, String file) {
+    return Objects.requireNonNull(expectedErrors.get(file), file);
   }
 
   /** Returns compiler errors by class name. */

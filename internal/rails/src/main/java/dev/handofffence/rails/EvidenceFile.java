@@ -28,8 +28,9 @@ final class EvidenceFile {
 
   void write(Evidence evidence) throws IOException {
     Files.createDirectories(file.getParent());
-    Path next = file.resolveSibling(file.getFileName() + ".next");
-    Files.writeString(next, JSON.writeValueAsString(evidence) + '\n');
-    Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+    Path temporary = file.resolveSibling(file.getFileName() + ".next");
+    Files.writeString(temporary, JSON.writeValueAsString(evidence) + '\n');
+    Files.move(
+        temporary, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
   }
 }

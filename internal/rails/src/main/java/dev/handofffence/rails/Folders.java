@@ -32,13 +32,13 @@ final class Folders {
   }
 
   /** Lists matching files recursively, sorted by path. */
-  static List<Path> files(Path folder, Predicate<Path> wanted) throws IOException {
-    return paths(folder, wanted.and(Files::isRegularFile)).stream().sorted().toList();
+  static List<Path> files(Path folder, Predicate<Path> filter) throws IOException {
+    return paths(folder, filter.and(Files::isRegularFile)).stream().sorted().toList();
   }
 
-  private static List<Path> paths(Path folder, Predicate<Path> wanted) throws IOException {
+  private static List<Path> paths(Path folder, Predicate<Path> filter) throws IOException {
     try (Stream<Path> paths = Files.walk(folder)) {
-      return paths.filter(wanted).sorted(Comparator.reverseOrder()).toList();
+      return paths.filter(filter).sorted(Comparator.reverseOrder()).toList();
     }
   }
 }

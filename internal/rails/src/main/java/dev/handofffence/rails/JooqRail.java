@@ -8,7 +8,7 @@ import java.io.IOException;
  */
 record JooqRail(Versions versions) implements Rail {
 
-  private static final int NEEDS_JDK = 21;
+  private static final int MIN_JDK = 21;
 
   @Override
   public String name() {
@@ -17,7 +17,7 @@ record JooqRail(Versions versions) implements Rail {
 
   @Override
   public void run(RailRun run) throws IOException {
-    Conditions.requireJdk(NEEDS_JDK);
+    Conditions.requireJdk(MIN_JDK);
     String newest = versions.get("jooq.newest.version");
     String runtime = "-Djooq.version=" + newest;
     String generator = "-Djooq.codegen.version=" + newest;

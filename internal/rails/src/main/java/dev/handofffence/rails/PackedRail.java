@@ -20,7 +20,7 @@ record PackedRail(Versions versions) implements Rail {
     consumers.application("modular", true);
     consumers.application("classpath", false);
     consumers.plain();
-    new EncapsulationCheck(run, consumers).attempt();
+    new EncapsulationCheck(run, consumers).verify();
     new ApiBaseline(run, publication).compare();
     publication.repository().requirePublishedModules();
     Conditions.allPassed(run);

@@ -12,8 +12,8 @@ record PgjdbcRail(Versions versions) implements Rail {
   private static final String TESTS =
       "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*";
 
-  /** Tags tests of a mode that the library rejects on this driver version. */
-  private static final String REFUSED = "autosave";
+  /** The tag of the autosave tests. The library rejects autosave on this driver version. */
+  private static final String UNSUPPORTED_TAG = "autosave";
 
   @Override
   public String name() {
@@ -45,7 +45,7 @@ record PgjdbcRail(Versions versions) implements Rail {
         driver,
         "-Dtest=" + TESTS,
         "-Dsurefire.failIfNoSpecifiedTests=false",
-        "-Dfence.test.excludedGroups=scale," + REFUSED,
+        "-Dfence.test.excludedGroups=scale," + UNSUPPORTED_TAG,
         "-Dfence.facts=" + run.facts(),
         "-pl",
         "internal/test-support,fence-generated,fence-core");

@@ -18,14 +18,14 @@ final class Processes {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(List.of(arguments));
     try {
-      Process running =
+      Process process =
           new ProcessBuilder(command)
               .directory(folder.toFile())
               .redirectError(Redirect.DISCARD)
               .start();
       String output =
-          new String(running.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      return running.waitFor() == 0 ? output : null;
+          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+      return process.waitFor() == 0 ? output : null;
     } catch (IOException e) {
       return null;
     } catch (InterruptedException e) {

@@ -25,13 +25,14 @@ record Publication(Path source, Repository repository) {
   }
 
   /** Builds a copy of the source tree and publishes it under the given version. */
-  static Publication publish(RailRun run, String folder, String into, String version)
+  static Publication publish(
+      RailRun run, String sourceFolder, String repositoryFolder, String version)
       throws IOException {
     Console.print("  version " + version);
-    Path source = run.copySource(folder);
-    Repository repository = new Repository(run.path(into), version);
-    run.maven("publish " + folder, source, arguments(repository));
-    run.artifact(repository.artifacts());
+    Path source = run.copySource(sourceFolder);
+    Repository repository = new Repository(run.path(repositoryFolder), version);
+    run.maven("publish " + sourceFolder, source, arguments(repository));
+    run.addArtifacts(repository.artifacts());
     repository.requirePublishedModules();
     return new Publication(source, repository);
   }

@@ -15,7 +15,7 @@ import org.xml.sax.SAXException;
 record PublishedPom(Path file) {
 
   /** Elements required by Maven Central. */
-  private static final List<String> DESCRIPTION =
+  private static final List<String> REQUIRED_ELEMENTS =
       List.of(
           "name",
           "description",
@@ -29,13 +29,13 @@ record PublishedPom(Path file) {
           "scm/developerConnection");
 
   /** Requires the POM to be self-contained and to have all required elements. */
-  void require() throws IOException {
+  void validate() throws IOException {
     String text = Files.readString(file).replace("${project.version}", "");
     if (text.contains("<parent>") || text.contains("${")) {
       throw new RailException("POM is not self-contained: " + file.getFileName());
     }
     Document pom = parse();
-    List<String> missing = DESCRIPTION.stream().filter(path -> isEmpty(pom, path)).toList();
+    List<String> missing = REQUIRED_ELEMENTS.stream().filter(path -> isEmpty(pom, path)).toList();
     if (!missing.isEmpty()) {
       throw new RailException(file.getFileName() + " is missing " + missing);
     }

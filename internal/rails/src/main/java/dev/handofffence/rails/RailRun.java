@@ -92,13 +92,13 @@ final class RailRun {
   }
 
   /** Collects test counts and server properties from a finished build. */
-  void collectResults(Path tested) throws IOException {
-    tests = tests.plus(TestCounts.sumReports(tested));
+  void collectResults(Path project) throws IOException {
+    tests = tests.plus(TestCounts.sumReports(project));
     servers = ServerFacts.in(facts());
   }
 
   /** Adds files to the evidence. */
-  void artifact(Path... files) throws IOException {
+  void addArtifacts(Path... files) throws IOException {
     for (Path artifact : Arrays.stream(files).sorted().toList()) {
       artifacts.add(new Evidence.Artifact(artifact.getFileName().toString(), Sha256.of(artifact)));
     }

@@ -71,9 +71,9 @@ final class Rails {
   }
 
   private static Rail embedded(String profile, String version) {
-    Consumer<RailRun> isEmbedded =
+    Consumer<RailRun> checkVersion =
         run -> Conditions.everyServer(run, "version", "PostgreSQL " + version + "\\..*");
-    return new TestRail(profile, List.of("-Pfull," + profile), true, () -> {}, isEmbedded);
+    return new TestRail(profile, List.of("-Pfull," + profile), true, () -> {}, checkVersion);
   }
 
   /** Crash tests use dedicated embedded servers, which the evidence lists separately. */

@@ -39,9 +39,9 @@ record Repository(Path folder, String version) {
     }
     for (String library : Published.LIBRARIES) {
       ARTIFACT_SUFFIXES.forEach(suffix -> require(file(library, suffix)));
-      new PublishedPom(file(library, ".pom")).require();
+      new PublishedPom(file(library, ".pom")).validate();
     }
-    new PublishedPom(file(Published.BOM, ".pom")).require();
+    new PublishedPom(file(Published.BOM, ".pom")).validate();
   }
 
   private Set<String> modules() throws IOException {

@@ -37,7 +37,7 @@ record TestRail(
     } finally {
       run.collectResults(source);
     }
-    run.artifact(Published.jars(source));
+    run.addArtifacts(Published.jars(source));
     Conditions.allPassed(run);
     after.accept(run);
   }

@@ -32,8 +32,8 @@ class ConditionsTest {
 
   @Test
   void reportsOfAllModules_areCounted() throws IOException {
-    report("a", 3, 0, 0, 0);
-    report("b", 4, 0, 0, 1);
+    writeReport("a", 3, 0, 0, 0);
+    writeReport("b", 4, 0, 0, 1);
     run.collectResults(root);
 
     assertThat(run.tests()).isEqualTo(new TestCounts(7, 0, 0, 1));
@@ -43,7 +43,7 @@ class ConditionsTest {
 
   @Test
   void failureOrError_fails() throws IOException {
-    report("a", 3, 0, 1, 0);
+    writeReport("a", 3, 0, 1, 0);
     run.collectResults(root);
 
     assertThatThrownBy(() -> Conditions.allPassed(run)).hasMessageContaining("not every test");
@@ -51,8 +51,8 @@ class ConditionsTest {
 
   @Test
   void externalServer_doesNotCountAsAContainer() throws IOException {
-    server("1", "kind=testcontainers");
-    server("2", "kind=external");
+    writeServerProperties("1", "kind=testcontainers");
+    writeServerProperties("2", "kind=external");
     run.collectResults(root);
 
     assertThatThrownBy(() -> Conditions.everyServer(run, "kind", "testcontainers"))
@@ -67,8 +67,8 @@ class ConditionsTest {
 
   @Test
   void sharedServer_isListedOnce() throws IOException {
-    server("1", "kind=external");
-    server("2", "kind=external");
+    writeServerProperties("1", "kind=external");
+    writeServerProperties("2", "kind=external");
     run.collectResults(root);
 
     assertThat(run.servers()).hasSize(1);
@@ -89,8 +89,8 @@ class ConditionsTest {
 
   @Test
   void dedicatedServer_isListedButNotChecked() throws IOException {
-    server("1-1", "kind=testcontainers\nusers=all tests");
-    server("1-2", "kind=embedded\nusers=one test");
+    writeServerProperties("1-1", "kind=testcontainers\nusers=all tests");
+    writeServerProperties("1-2", "kind=embedded\nusers=one test");
     run.collectResults(root);
 
     assertThat(run.servers()).hasSize(2);
@@ -122,7 +122,7 @@ class ConditionsTest {
     }
   }
 
-  private void report(String module, int tests, int failures, int errors, int skipped)
+  private void writeReport(String module, int tests, int failures, int errors, int skipped)
       throws IOException {
     Path folder = Files.createDirectories(root.resolve(module).resolve("target/surefire-reports"));
     Files.writeString(
@@ -131,7 +131,7 @@ class ConditionsTest {
             .formatted(tests, failures, errors, skipped));
   }
 
-  private void server(String jvm, String facts) throws IOException {
+  private void writeServerProperties(String jvm, String facts) throws IOException {
     Files.createDirectories(run.facts());
     Files.writeString(run.facts().resolve("server-" + jvm + ".properties"), facts);
   }

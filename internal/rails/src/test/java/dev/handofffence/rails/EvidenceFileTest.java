@@ -22,11 +22,11 @@ class EvidenceFileTest {
   @BeforeEach
   void beginAfterARunThatPassed() throws IOException {
     Files.writeString(root.resolve("file"), "text");
-    begin().passed();
-    run = begin();
+    startRun().passed();
+    run = startRun();
   }
 
-  private RailRun begin() throws IOException {
+  private RailRun startRun() throws IOException {
     return new RailRun("probe", root, new MavenLauncher(root, List.of()));
   }
 
@@ -39,7 +39,7 @@ class EvidenceFileTest {
 
   @Test
   void failedCondition_isRecordedWithItsReason() throws IOException {
-    int exit = RailMain.finish(probe(() -> failWith(new RailException("no server"))), run);
+    int exit = RailMain.finish(stubRail(() -> failWith(new RailException("no server"))), run);
 
     assertThat(exit).isNotZero();
     assertThat(outcome()).isEqualTo("failed");
@@ -49,7 +49,7 @@ class EvidenceFileTest {
 
   @Test
   void unexpectedError_isRecordedAndRethrown() throws IOException {
-    Rail broken = probe(() -> failWith(new IllegalStateException("broken")));
+    Rail broken = stubRail(() -> failWith(new IllegalStateException("broken")));
 
     assertThatThrownBy(() -> RailMain.finish(broken, run)).hasMessage("broken");
     assertThat(outcome()).isEqualTo("failed");
@@ -57,7 +57,7 @@ class EvidenceFileTest {
 
   @Test
   void successfulRun_recordsItsSource() throws IOException {
-    assertThat(RailMain.finish(probe(() -> {}), run)).isZero();
+    assertThat(RailMain.finish(stubRail(() -> {}), run)).isZero();
 
     assertThat(outcome()).isEqualTo("passed");
     assertThat(read().get("command").asText()).isEqualTo("mvn -q -pl internal/rails -Drail=probe");
@@ -69,11 +69,11 @@ class EvidenceFileTest {
   void changedSource_hasADifferentIdentity() throws IOException {
     String before = read().at("/source/sha256").asText();
     Files.writeString(root.resolve("target/left-out"), "result");
-    begin();
+    startRun();
     assertThat(read().at("/source/sha256").asText()).isEqualTo(before);
 
     Files.writeString(root.resolve("file"), "other text");
-    begin();
+    startRun();
     assertThat(read().at("/source/sha256").asText()).isNotEqualTo(before);
   }
 
@@ -81,7 +81,7 @@ class EvidenceFileTest {
     throw failure;
   }
 
-  private static Rail probe(Runnable body) {
+  private static Rail stubRail(Runnable body) {
     return new Rail() {
       @Override
       public String name() {

@@ -25,9 +25,9 @@ class SupportedVersionsTest {
     assertThat(row("jOOQ")).contains("| 3.19 | " + VERSIONS.get("jooq.newest.version"));
   }
 
-  private static String row(String of) throws IOException {
+  private static String row(String dependency) throws IOException {
     return Files.readAllLines(Path.of("../../docs/operations.md")).stream()
-        .filter(line -> line.startsWith("| " + of + " |"))
+        .filter(line -> line.startsWith("| " + dependency + " |"))
         .findFirst()
         .orElseThrow();
   }

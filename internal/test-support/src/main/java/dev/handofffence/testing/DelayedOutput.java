@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** An output stream that adds fixed latency without limiting throughput. */
 final class DelayedOutput extends OutputStream {
 
-  /** Bytes and their delivery time. An empty packet marks the end of the stream. */
+  /** Bytes and their delivery time. A null array marks the end of the stream. */
   private static final class Packet {
 
     private final long dueNanos;

@@ -105,10 +105,10 @@ final class EmbeddedServer implements Server {
       throw new UncheckedIOException(e);
     }
     restore();
-    run(control(), "promote");
+    run(pgCtl(), "promote");
   }
 
-  private Path control() {
+  private Path pgCtl() {
     String postgres =
         ProcessHandle.of(postmasterPid()).orElseThrow().info().command().orElseThrow();
     return Path.of(postgres).resolveSibling("pg_ctl");
@@ -120,10 +120,10 @@ final class EmbeddedServer implements Server {
 
   private void restart(String mode, Runnable whileStopped) {
     // Use the running server's binaries. pg_ctl reuses the previous options.
-    Path control = control();
-    run(control, "stop", "-m", mode);
+    Path pgCtl = pgCtl();
+    run(pgCtl, "stop", "-m", mode);
     whileStopped.run();
-    run(control, "restart", "-l", data.resolve("restart.log").toString());
+    run(pgCtl, "restart", "-l", data.resolve("restart.log").toString());
   }
 
   private static void copy(Path from, Path to) {
@@ -149,12 +149,12 @@ final class EmbeddedServer implements Server {
     }
   }
 
-  private void run(Path control, String... arguments) {
+  private void run(Path pgCtl, String... arguments) {
     List<String> command = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
       command.addAll(List.of("unshare", "-U"));
     }
-    command.add(control.toString());
+    command.add(pgCtl.toString());
     command.addAll(List.of(arguments));
     command.addAll(List.of("-D", data.toString(), "-w", "-t", Long.toString(TIMEOUT.toSeconds())));
     run(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(Redirect.DISCARD));

@@ -104,9 +104,9 @@ final class Pooler implements AutoCloseable {
   }
 
   private void awaitListening(Path folder) throws IOException {
-    long end = System.nanoTime() + TIMEOUT.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!isListening()) {
-      if (!process.isAlive() || System.nanoTime() > end) {
+      if (!process.isAlive() || System.nanoTime() > deadline) {
         process.destroy();
         throw new IOException(
             "pgbouncer is not listening: " + Files.readString(folder.resolve("pgbouncer.log")));

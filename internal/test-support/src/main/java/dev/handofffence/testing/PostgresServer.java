@@ -47,7 +47,7 @@ public final class PostgresServer implements AutoCloseable {
   private final Thread closeAtExit = new Thread(this::stop, "postgres-server-stop");
   private final String prefix = "fence_" + UUID.randomUUID().toString().substring(0, 8) + '_';
   private @Nullable Pooler pooler;
-  private int created;
+  private int databaseCount;
   private boolean closed;
 
   private PostgresServer(Server server) {
@@ -196,7 +196,7 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   private String create(String template) {
-    String name = prefix + ++created;
+    String name = prefix + ++databaseCount;
     executeWhenUnused("CREATE DATABASE " + name + " TEMPLATE " + template);
     databases.add(name);
     return name;

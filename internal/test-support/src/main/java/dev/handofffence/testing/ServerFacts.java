@@ -31,8 +31,8 @@ final class ServerFacts {
   private final String name =
       "server-" + ProcessHandle.current().pid() + "-" + SERVERS.incrementAndGet() + ".properties";
 
-  synchronized void record(Map<String, String> more) {
-    facts.putAll(more);
+  synchronized void record(Map<String, String> properties) {
+    facts.putAll(properties);
     write();
   }
 

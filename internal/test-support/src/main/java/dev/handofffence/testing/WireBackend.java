@@ -21,7 +21,7 @@ final class WireBackend {
     for (WireMessage message = server.next(); message != null; message = server.next()) {
       message.writeTo(roundTrips.isResponseWithheld() ? withheld : client);
       if (message.type() == WireMessage.BACKEND_KEY_DATA) {
-        connection.startedBackend(message.number());
+        connection.setBackendPid(message.firstInt());
       }
       if (message.type() == WireMessage.READY_FOR_QUERY) {
         triggerFaults();

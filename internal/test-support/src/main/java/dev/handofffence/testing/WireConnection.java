@@ -46,7 +46,7 @@ final class WireConnection implements Closeable {
     return backendPid == pid;
   }
 
-  void startedBackend(int pid) {
+  void setBackendPid(int pid) {
     backendPid = pid;
   }
 

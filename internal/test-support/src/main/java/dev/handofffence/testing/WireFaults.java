@@ -20,7 +20,7 @@ final class WireFaults implements AutoCloseable {
   /** Removes and returns the oldest pending fault for this point. */
   synchronized Optional<WireFault> take(WirePoint.Side side, String statement) {
     Optional<WireFault> first =
-        armed.stream().filter(fault -> fault.point().is(side, statement)).findFirst();
+        armed.stream().filter(fault -> fault.point().matches(side, statement)).findFirst();
     first.ifPresent(armed::remove);
     return first;
   }

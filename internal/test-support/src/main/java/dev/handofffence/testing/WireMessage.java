@@ -57,7 +57,7 @@ final class WireMessage {
   }
 
   /** Returns the 32-bit integer at the start of the body. */
-  int number() {
+  int firstInt() {
     return ByteBuffer.wrap(body).getInt();
   }
 

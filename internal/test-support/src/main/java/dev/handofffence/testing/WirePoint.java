@@ -34,7 +34,7 @@ public final class WirePoint {
    * @return the point
    */
   public static WirePoint before(String statement) {
-    return new WirePoint(Side.BEFORE, isText(statement), statement);
+    return new WirePoint(Side.BEFORE, equalsSql(statement), statement);
   }
 
   /**
@@ -55,7 +55,7 @@ public final class WirePoint {
    * @return the point
    */
   public static WirePoint after(String statement) {
-    return new WirePoint(Side.AFTER, isText(statement), statement);
+    return new WirePoint(Side.AFTER, equalsSql(statement), statement);
   }
 
   /**
@@ -68,12 +68,12 @@ public final class WirePoint {
     return new WirePoint(Side.AFTER, statement, "a matching statement");
   }
 
-  private static Predicate<String> isText(String statement) {
+  private static Predicate<String> equalsSql(String statement) {
     return text -> text.strip().equalsIgnoreCase(statement.strip());
   }
 
-  boolean is(Side asked, String text) {
-    return side == asked && statement.test(text);
+  boolean matches(Side currentSide, String text) {
+    return side == currentSide && statement.test(text);
   }
 
   @Override

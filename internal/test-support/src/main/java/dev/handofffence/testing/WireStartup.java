@@ -13,11 +13,11 @@ final class WireStartup {
   private static final int PROTOCOL = 3;
 
   private final int code;
-  private final byte[] rest;
+  private final byte[] body;
 
-  WireStartup(int code, byte[] rest) {
+  WireStartup(int code, byte[] body) {
     this.code = code;
-    this.rest = rest;
+    this.body = body;
   }
 
   boolean isEncryptionRequest() {
@@ -33,8 +33,8 @@ final class WireStartup {
   }
 
   void writeTo(OutputStream out) throws IOException {
-    int length = 2 * Integer.BYTES + rest.length;
-    out.write(ByteBuffer.allocate(length).putInt(length).putInt(code).put(rest).array());
+    int length = 2 * Integer.BYTES + body.length;
+    out.write(ByteBuffer.allocate(length).putInt(length).putInt(code).put(body).array());
   }
 
   @Override

@@ -93,14 +93,14 @@ public final class HistoryChecker {
     Map<String, Enqueued> first = new HashMap<>();
     jobs.values().stream()
         .flatMap(List::stream)
-        .flatMap(fact -> fact instanceof Enqueued observed ? Stream.of(observed) : Stream.empty())
+        .flatMap(fact -> fact instanceof Enqueued enqueued ? Stream.of(enqueued) : Stream.empty())
         .sorted(Comparator.comparing(Enqueued::at))
         .toList()
         .forEach(
-            observed -> {
-              Enqueued earlier = first.putIfAbsent(observed.key(), observed);
-              if (earlier != null && !earlier.work().equals(observed.work())) {
-                add(observed.work(), earlier);
+            enqueued -> {
+              Enqueued earlier = first.putIfAbsent(enqueued.key(), enqueued);
+              if (earlier != null && !earlier.work().equals(enqueued.work())) {
+                add(enqueued.work(), earlier);
               }
             });
   }

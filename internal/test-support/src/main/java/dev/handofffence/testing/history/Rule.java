@@ -234,11 +234,12 @@ public enum Rule {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Invocation.class)
-          .filter(last -> !work.mayBeLostInRestore(last.at(), last.at()))
+          .filter(invocation -> !work.mayBeLostInRestore(invocation.at(), invocation.at()))
           .filter(
-              last ->
-                  work.all(Invocation.class).filter(last::isNotBefore).count()
-                      > work.permits(last.worker(), last.attempt(), last.at()).count());
+              invocation ->
+                  work.all(Invocation.class).filter(invocation::isNotBefore).count()
+                      > work.permits(invocation.worker(), invocation.attempt(), invocation.at())
+                          .count());
     }
   },
 
@@ -315,7 +316,9 @@ public enum Rule {
     Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
       return Stream.concat(
-          observed.stream().filter(end -> observed.size() > 1 || !end.state().equals(work.state())),
+          observed.stream()
+              .filter(
+                  completion -> observed.size() > 1 || !completion.state().equals(work.state())),
           work.all(Work.class)
               .filter(
                   row ->
