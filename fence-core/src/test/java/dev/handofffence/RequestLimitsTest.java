@@ -103,7 +103,7 @@ class RequestLimitsTest {
 
   @Test
   void invalidCodecFormat_isRejected() {
-    PayloadCodec<String> named =
+    PayloadCodec<String> invalidFormat =
         new PayloadCodec<>() {
           @Override
           public String format() {
@@ -122,7 +122,7 @@ class RequestLimitsTest {
         };
 
     assertInvalid(
-        () -> WorkContract.of("n", named, SEND.payloadCodec(), ProviderSafety.IDEMPOTENT),
+        () -> WorkContract.of("n", invalidFormat, SEND.payloadCodec(), ProviderSafety.IDEMPOTENT),
         "payload codec format");
   }
 

@@ -34,7 +34,7 @@ class SmallPoolTest {
 
   private final SingleRoleDatabase owner = new SingleRoleDatabase();
   private final HikariDataSource pool = pool(owner.dataSource());
-  private final WatchedPool watched = new WatchedPool(pool);
+  private final TrackingPool trackingPool = new TrackingPool(pool);
 
   @AfterEach
   void close() {
@@ -44,12 +44,12 @@ class SmallPoolTest {
 
   @Test
   void threads_holdAtMostOneConnectionAndNoneDuringSend() throws Exception {
-    WorkQueue queue = WorkQueue.of(watched);
+    WorkQueue queue = WorkQueue.of(trackingPool);
     ChargeCard executor = new ChargeCard();
     try (Worker worker = Worker.builder(queue).register(executor).concurrency(8).start()) {
       Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> worker.health().isHealthy());
-      watched.watch();
-      DSLContext db = DSL.using(watched, SQLDialect.POSTGRES);
+      trackingPool.startChecking();
+      DSLContext db = DSL.using(trackingPool, SQLDialect.POSTGRES);
       for (int i = 0; i < ORDERS; i++) {
         String key = "order-" + i;
         db.transaction(tx -> queue.in(tx).enqueue(executor.contract().request(key, "a note")));
@@ -57,7 +57,7 @@ class SmallPoolTest {
 
       assertThat(executor.completions.await(300, TimeUnit.SECONDS)).isTrue();
     }
-    assertThat(watched.violations).isEmpty();
+    assertThat(trackingPool.violations).isEmpty();
     assertThat(executor.sent).doesNotHaveDuplicates().hasSize(ORDERS);
   }
 
@@ -79,7 +79,7 @@ class SmallPoolTest {
       return work.handOff(tx -> Boolean.TRUE.equals(tx.fetchValue("SELECT true")))
           .thenSend(
               key -> {
-                watched.requireNone("a send");
+                trackingPool.requireNoConnection("a send");
                 sent.add(work.key());
                 return "sent";
               });
@@ -92,33 +92,33 @@ class SmallPoolTest {
   }
 
   /** Tracks the number of connections held by each thread. */
-  private static final class WatchedPool extends AbstractDataSource {
+  private static final class TrackingPool extends AbstractDataSource {
 
     private final DataSource target;
     private final ThreadLocal<Integer> held = ThreadLocal.withInitial(() -> 0);
     private final List<String> violations = new CopyOnWriteArrayList<>();
-    private volatile boolean watches;
+    private volatile boolean checking;
 
-    WatchedPool(DataSource target) {
+    TrackingPool(DataSource target) {
       this.target = target;
     }
 
     /** Starts checking. Call after the worker has opened its long-lived connections. */
-    void watch() {
-      watches = true;
+    void startChecking() {
+      checking = true;
     }
 
-    void requireNone(String who) {
-      if (watches && held.get() > 0) {
-        violations.add(who + " on " + Thread.currentThread().getName());
+    void requireNoConnection(String operation) {
+      if (checking && held.get() > 0) {
+        violations.add(operation + " on " + Thread.currentThread().getName());
       }
     }
 
     @Override
     public Connection getConnection() throws SQLException {
-      requireNone("a second connection");
+      requireNoConnection("a second connection");
       Connection connection = target.getConnection();
-      if (!watches) {
+      if (!checking) {
         return connection; // shared by the worker's threads
       }
       AtomicBoolean isHeld = new AtomicBoolean(true);

@@ -144,12 +144,12 @@ class StartTimeTest {
     return queue.reschedule(contract, "order", Instant.now().plus(ofDays(days)));
   }
 
-  private void assertRunsAfter(Duration delay, WorkContract<String, String> type) {
+  private void assertRunsAfter(Duration delay, WorkContract<String, String> jobContract) {
     billing.advance(delay.minusHours(1));
-    billing.charge(type);
+    billing.charge(jobContract);
     assertThat(billing.charges()).isZero();
     billing.advance(ofHours(2));
-    billing.charge(type);
+    billing.charge(jobContract);
     assertThat(billing.charges()).isOne();
   }
 }

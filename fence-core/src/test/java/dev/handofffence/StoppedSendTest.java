@@ -61,9 +61,9 @@ class StoppedSendTest {
               stopped.await();
               return true;
             },
-            given -> {
-              given.cancellation().onCancel(stopped::countDown);
-              return given.handOff(tx -> true).thenSend(application::send);
+            context -> {
+              context.cancellation().onCancel(stopped::countDown);
+              return context.handOff(tx -> true).thenSend(application::send);
             });
 
     Worker running = worker.drainTimeout(Duration.ofMillis(1)).start();
@@ -72,7 +72,7 @@ class StoppedSendTest {
 
     assertThat(application.sent).isEmpty();
     assertThat(application.store.state(work)).isEqualTo("ready");
-    worker(() -> true, given -> given.handOff(tx -> true).thenSend(application::send))
+    worker(() -> true, context -> context.handOff(tx -> true).thenSend(application::send))
         .runOnce(1, Duration.ofMinutes(5));
     assertThat(application.sent).containsExactly(application.providerKey(work));
   }
@@ -92,9 +92,9 @@ class StoppedSendTest {
                                 .thenSend(application::send))
                     .isInstanceOf(FenceException.class)
                     .hasMessageContaining("DUR125"),
-            given -> {
-              attempt.set(given);
-              return given.handOff(tx -> true).thenSend(application::send);
+            context -> {
+              attempt.set(context);
+              return context.handOff(tx -> true).thenSend(application::send);
             })
         .runOnce(1, Duration.ofMinutes(5));
 
@@ -104,14 +104,14 @@ class StoppedSendTest {
   /** Simulates Hibernate, which flushes modified entities on commit. */
   @Test
   void deferredWriteOfDeniedHandoff_isRolledBack() {
-    AtomicBoolean isChanged = new AtomicBoolean();
-    TransactionRunner late =
+    AtomicBoolean dirty = new AtomicBoolean();
+    TransactionRunner flushingRunner =
         new TransactionRunner() {
-          private final TransactionRunner own = application.jooqTransactions();
+          private final TransactionRunner delegate = application.jooqTransactions();
 
           @Override
           public <T> T inNewTransaction(TransactionalCallable<T> body) {
-            return own.inNewTransaction(
+            return delegate.inNewTransaction(
                 tx -> {
                   T result = body.run(tx);
                   flush(tx);
@@ -121,19 +121,19 @@ class StoppedSendTest {
 
           @Override
           public void flush(Configuration transaction) {
-            if (isChanged.getAndSet(false)) {
+            if (dirty.getAndSet(false)) {
               transaction.dsl().connection(c -> ApplicationSchema.mark(c, "late"));
             }
           }
         };
 
     application.attempt(
-        application.queue(late),
+        application.queue(flushingRunner),
         Application.contract(ProviderSafety.PROVIDER_KEYED),
         work ->
             work.handOff(
                     tx -> {
-                      isChanged.set(true);
+                      dirty.set(true);
                       return false;
                     })
                 .thenSend(application::send));

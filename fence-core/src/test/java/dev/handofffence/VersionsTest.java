@@ -21,18 +21,18 @@ class VersionsTest {
   private static Application application;
 
   private final String name = "charge-" + UUID.randomUUID();
-  private final WorkContract<Charge, String> version1 =
-      WorkContract.of(name, Charge.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+  private final WorkContract<ChargeV1, String> version1 =
+      WorkContract.of(name, ChargeV1.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
           .notifyOnCompletion();
-  private final WorkContract<ChargeIn, String> version2 =
-      WorkContract.of(name, ChargeIn.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+  private final WorkContract<ChargeV2, String> version2 =
+      WorkContract.of(name, ChargeV2.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
           .notifyOnCompletion()
           .version(2)
-          .upgrade(1, Charge.class, old -> new ChargeIn(old.cents, "EUR"));
+          .upgrade(1, ChargeV1.class, old -> new ChargeV2(old.cents, "EUR"));
 
-  record Charge(long cents) {}
+  record ChargeV1(long cents) {}
 
-  record ChargeIn(long cents, String currency) {}
+  record ChargeV2(long cents, String currency) {}
 
   @BeforeAll
   static void open() {
@@ -45,7 +45,7 @@ class VersionsTest {
   }
 
   /** Records the payloads passed to each callback. */
-  private static final class Charging<P>
+  private static final class RecordingExecutor<P>
       implements WorkExecutor<P, String>,
           WorkReconciler<P, String>,
           WorkCompletionHandler<P, String> {
@@ -56,7 +56,7 @@ class VersionsTest {
     private final List<P> completions = new CopyOnWriteArrayList<>();
     private volatile boolean dropsResponses;
 
-    Charging(WorkContract<P, String> contract) {
+    RecordingExecutor(WorkContract<P, String> contract) {
       this.contract = contract;
     }
 
@@ -92,22 +92,22 @@ class VersionsTest {
 
   @Test
   void oldVersion_isProcessedByNewWorkers() {
-    Charging<ChargeIn> worker = new Charging<>(version2);
-    application.queue().enqueueAndCommit(version1.request(name, new Charge(100)));
+    RecordingExecutor<ChargeV2> worker = new RecordingExecutor<>(version2);
+    application.queue().enqueueAndCommit(version1.request(name, new ChargeV1(100)));
 
     run(worker);
 
-    assertThat(worker.sent).containsExactly(new ChargeIn(100, "EUR"));
-    assertThat(worker.completions).containsExactly(new ChargeIn(100, "EUR"));
+    assertThat(worker.sent).containsExactly(new ChargeV2(100, "EUR"));
+    assertThat(worker.completions).containsExactly(new ChargeV2(100, "EUR"));
     assertThat(application.queue().find(version2, name).orElseThrow().payload())
-        .isEqualTo(new ChargeIn(100, "EUR"));
+        .isEqualTo(new ChargeV2(100, "EUR"));
   }
 
   @Test
   void newVersion_isSkippedByOldWorkers() {
-    Charging<Charge> oldWorker = new Charging<>(version1);
-    Charging<ChargeIn> newWorker = new Charging<>(version2);
-    application.queue().enqueueAndCommit(version2.request(name, new ChargeIn(100, "USD")));
+    RecordingExecutor<ChargeV1> oldWorker = new RecordingExecutor<>(version1);
+    RecordingExecutor<ChargeV2> newWorker = new RecordingExecutor<>(version2);
+    application.queue().enqueueAndCommit(version2.request(name, new ChargeV2(100, "USD")));
 
     run(oldWorker);
     assertThat(application.queue().find(version2, name).orElseThrow().state())
@@ -120,15 +120,15 @@ class VersionsTest {
 
     assertThat(oldWorker.sent).isEmpty();
     assertThat(oldWorker.completions).isEmpty();
-    assertThat(newWorker.completions).containsExactly(new ChargeIn(100, "USD"));
+    assertThat(newWorker.completions).containsExactly(new ChargeV2(100, "USD"));
   }
 
   @Test
   void ambiguousOldVersion_isReconciledByNewWorkers() {
-    Charging<Charge> oldWorker = new Charging<>(version1);
+    RecordingExecutor<ChargeV1> oldWorker = new RecordingExecutor<>(version1);
     oldWorker.dropsResponses = true;
-    Charging<ChargeIn> newWorker = new Charging<>(version2);
-    application.queue().enqueueAndCommit(version1.request(name, new Charge(100)));
+    RecordingExecutor<ChargeV2> newWorker = new RecordingExecutor<>(version2);
+    application.queue().enqueueAndCommit(version1.request(name, new ChargeV1(100)));
     application.worker(oldWorker).runOnce(1, Duration.ofMinutes(5));
 
     application.store.database.execute(
@@ -136,7 +136,7 @@ class VersionsTest {
     run(newWorker);
 
     assertThat(newWorker.sent).isEmpty();
-    assertThat(newWorker.reconciled).containsExactly(new ChargeIn(100, "EUR"));
+    assertThat(newWorker.reconciled).containsExactly(new ChargeV2(100, "EUR"));
     assertThat(application.queue().find(version2, name).orElseThrow().result()).contains("found");
   }
 

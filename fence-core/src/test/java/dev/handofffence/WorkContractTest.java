@@ -16,12 +16,12 @@ class WorkContractTest {
 
   record Charge(String card, Amount amount) {}
 
-  private static final WorkContract<Charge, String> SECOND =
+  private static final WorkContract<Charge, String> VERSION_2 =
       WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
           .version(2);
 
   private static final WorkContract<Charge, String> UPGRADED =
-      SECOND.upgrade(1, OldCharge.class, WorkContractTest::upgrade);
+      VERSION_2.upgrade(1, OldCharge.class, WorkContractTest::upgrade);
 
   private static Charge upgrade(OldCharge old) {
     return new Charge(old.card(), new Amount(old.cents(), "EUR"));
@@ -57,7 +57,7 @@ class WorkContractTest {
   void upgrade_addsOneVersionToACopy() {
     assertThat(UPGRADED.versions()).containsExactlyInAnyOrder(1, 2);
     assertThat(UPGRADED.payloadCodec(3)).isEmpty();
-    assertThat(SECOND.versions()).as("the original is unchanged").containsExactly(2);
+    assertThat(VERSION_2.versions()).as("the original is unchanged").containsExactly(2);
   }
 
   @Test
@@ -80,7 +80,7 @@ class WorkContractTest {
         WorkContract.of("charge-card", OldCharge.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .upgrade(
                 2, Charge.class, charge -> new OldCharge(charge.card(), charge.amount().cents()));
-    byte[] newer = SECOND.payloadCodec().encode(new Charge("4711", new Amount(1999, "EUR")));
+    byte[] newer = VERSION_2.payloadCodec().encode(new Charge("4711", new Amount(1999, "EUR")));
 
     assertThat(rolledBack.payloadCodec(2).orElseThrow().decode(newer))
         .isEqualTo(new OldCharge("4711", 1999));
@@ -88,10 +88,10 @@ class WorkContractTest {
 
   @Test
   void conflictingVersions_areRejected() {
-    assertInvalid(() -> SECOND.version(0));
+    assertInvalid(() -> VERSION_2.version(0));
     assertInvalid(() -> UPGRADED.version(1));
-    assertInvalid(() -> SECOND.upgrade(0, OldCharge.class, WorkContractTest::upgrade));
-    assertInvalid(() -> SECOND.upgrade(2, OldCharge.class, WorkContractTest::upgrade));
+    assertInvalid(() -> VERSION_2.upgrade(0, OldCharge.class, WorkContractTest::upgrade));
+    assertInvalid(() -> VERSION_2.upgrade(2, OldCharge.class, WorkContractTest::upgrade));
     assertInvalid(() -> UPGRADED.upgrade(1, OldCharge.class, WorkContractTest::upgrade));
   }
 

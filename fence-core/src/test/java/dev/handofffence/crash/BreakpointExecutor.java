@@ -39,7 +39,7 @@ record BreakpointExecutor(
     breakpoints.reach(Breakpoint.STARTED);
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
-      OperationResult<HandoffResult> decision = decide(transaction, work);
+      OperationResult<HandoffResult> decision = callFence(transaction, work);
       if (decision instanceof OperationResult.Failure<HandoffResult> refused) {
         transaction.rollback();
         breakpoints.refused(contract.providerSafety(), refused.problem());
@@ -61,7 +61,7 @@ record BreakpointExecutor(
   }
 
   /** Ignores the attempt's token, so that the result depends only on the database. */
-  private OperationResult<HandoffResult> decide(
+  private OperationResult<HandoffResult> callFence(
       Connection transaction, WorkContext<String, String> work) throws Exception {
     return work.fence()
         .execute(

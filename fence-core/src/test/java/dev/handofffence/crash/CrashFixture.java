@@ -41,7 +41,7 @@ final class CrashFixture implements AutoCloseable {
   private final Worker.Builder healthyWorker;
   private final Map<ProviderSafety, WorkRequest<String, String>> requests =
       new EnumMap<>(ProviderSafety.class);
-  private final List<BlockedWorker> held = new ArrayList<>();
+  private final List<BlockedWorker> blockedWorkers = new ArrayList<>();
   private final Map<ProviderSafety, UUID> jobs = new EnumMap<>(ProviderSafety.class);
 
   CrashFixture() {
@@ -64,12 +64,12 @@ final class CrashFixture implements AutoCloseable {
 
   void enqueue(ProviderSafety safety, Duration delay) {
     requests.put(safety, Store.request(BreakpointExecutor.definition(safety)).delay(delay));
-    jobs.put(safety, send(safety));
+    jobs.put(safety, enqueueRequest(safety));
   }
 
   /** Enqueues the same request again, alone and in a batch. */
   void repeat(ProviderSafety safety) {
-    send(safety);
+    enqueueRequest(safety);
     store
         .queue()
         .scope(Store.SCOPE)
@@ -79,7 +79,7 @@ final class CrashFixture implements AutoCloseable {
                 Store.request(BreakpointExecutor.definition(safety))));
   }
 
-  private UUID send(ProviderSafety safety) {
+  private UUID enqueueRequest(ProviderSafety safety) {
     var request = Objects.requireNonNull(requests.get(safety));
     UUID work = store.queue().scope(Store.SCOPE).enqueueAndCommit(request).workId();
     observations.enqueued(
@@ -118,9 +118,9 @@ final class CrashFixture implements AutoCloseable {
   }
 
   /** Starts an in-process worker and waits until its attempt reaches the breakpoint. */
-  BlockedWorker hold(Breakpoint breakpoint) throws InterruptedException {
+  BlockedWorker blockWorkerAt(Breakpoint breakpoint) throws InterruptedException {
     BlockedWorker worker = BlockedWorker.at(breakpoint, this);
-    held.add(worker);
+    blockedWorkers.add(worker);
     return worker;
   }
 
@@ -222,7 +222,7 @@ final class CrashFixture implements AutoCloseable {
   public void close() {
     try (store;
         provider) {
-      held.forEach(BlockedWorker::finish);
+      blockedWorkers.forEach(BlockedWorker::finish);
       assertThat(violations()).isEmpty();
     }
   }

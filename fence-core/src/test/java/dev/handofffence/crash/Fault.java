@@ -39,9 +39,9 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      BlockedWorker late = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker late = fixture.blockWorkerAt(Breakpoint.STARTED);
       fixture.loseLeases();
-      fixture.hold(
+      fixture.blockWorkerAt(
           Breakpoint.SENT); // never resumed, because its late success would repair the permit
       late.resume();
     }
@@ -58,7 +58,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(RECONCILE_BEFORE_RETRY);
-      fixture.hold(Breakpoint.SENT);
+      fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.loseLeases();
       fixture.recover();
     }
@@ -77,7 +77,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      BlockedWorker open = fixture.hold(Breakpoint.DECIDED);
+      BlockedWorker open = fixture.blockWorkerAt(Breakpoint.DECIDED);
       fixture.expireLeases();
       fixture.recoverLeases();
       open.resume();
@@ -99,7 +99,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(IDEMPOTENT);
-      fixture.hold(Breakpoint.STARTED);
+      fixture.blockWorkerAt(Breakpoint.STARTED);
       fixture.expireLeases();
       fixture.recover();
       fixture.observations.markQuiescent();
@@ -117,7 +117,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      fixture.hold(Breakpoint.SENT);
+      fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.cancel(PROVIDER_KEYED);
       fixture.loseLeases();
     }
@@ -156,7 +156,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      BlockedWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.loseLeases();
       fixture.recover();
       late.resume();
@@ -180,7 +180,7 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      fixture.hold(Breakpoint.HANDED_OFF);
+      fixture.blockWorkerAt(Breakpoint.HANDED_OFF);
       fixture.loseLeases();
     }
 
@@ -211,9 +211,9 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(PROVIDER_KEYED);
-      BlockedWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.loseLeases();
-      BlockedWorker next = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker next = fixture.blockWorkerAt(Breakpoint.STARTED);
       late.resume();
       next.resume();
     }
@@ -232,11 +232,11 @@ enum Fault {
     @Override
     void runScenario(CrashFixture fixture) throws Exception {
       fixture.enqueue(RECONCILE_BEFORE_RETRY);
-      BlockedWorker late = fixture.hold(Breakpoint.SENT);
+      BlockedWorker late = fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.loseLeases();
       fixture.resolveAsNotApplied(RECONCILE_BEFORE_RETRY);
       fixture.observations.wronglyResolved(fixture.work(RECONCILE_BEFORE_RETRY));
-      BlockedWorker next = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker next = fixture.blockWorkerAt(Breakpoint.STARTED);
       late.resume();
       next.resume();
     }

@@ -86,7 +86,7 @@ class KilledWorkerTest {
   void secondRecovery_findsNothingLeft(Breakpoint killedAt) {
     Crash crash = crash(killedAt);
 
-    assertThat(crash.afterwards.claimed()).isZero();
+    assertThat(crash.secondRecovery.claimed()).isZero();
     for (ProviderSafety safety : ProviderSafety.values()) {
       assertThat(crash.fixture.state(safety)).isNotIn("ready", "leased");
     }
@@ -132,7 +132,7 @@ class KilledWorkerTest {
     final CrashFixture fixture = new CrashFixture().enqueueAll();
     final Map<ProviderSafety, Integer> handoffsBefore = new EnumMap<>(ProviderSafety.class);
     final Map<ProviderSafety, Integer> effectsBefore = new EnumMap<>(ProviderSafety.class);
-    final RunResult afterwards;
+    final RunResult secondRecovery;
 
     Crash(Breakpoint killedAt) {
       this.killedAt = killedAt;
@@ -143,7 +143,7 @@ class KilledWorkerTest {
       }
       fixture.expireLeases();
       fixture.recover();
-      afterwards = fixture.recover();
+      secondRecovery = fixture.recover();
     }
 
     /** The jobs run concurrently, so all of them reach the breakpoint. */

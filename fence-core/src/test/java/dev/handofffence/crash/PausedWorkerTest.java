@@ -26,7 +26,7 @@ class PausedWorkerTest {
   @Test
   void workerPausedInItsHandoff_keepsItsJobsAndFinishesThem() {
     fixture.enqueueAll();
-    try (WorkerProcess worker = paused(Breakpoint.DECIDED, 4, 1, 100)) {
+    try (WorkerProcess worker = startAndPause(Breakpoint.DECIDED, 4, 1, 100)) {
       RunResult recovery = fixture.recover();
       assertThat(recovery.claimed()).isZero();
       assertThat(recovery.suspended()).isZero();
@@ -48,7 +48,7 @@ class PausedWorkerTest {
   @Test
   void workerPausedAfterItsHandoff_sendsUnderTheSameKeyAndFinishesNothing() {
     fixture.enqueueAll();
-    try (WorkerProcess worker = paused(Breakpoint.HANDED_OFF, 4, 1, 100)) {
+    try (WorkerProcess worker = startAndPause(Breakpoint.HANDED_OFF, 4, 1, 100)) {
       fixture.recover();
       assertThat(fixture.effects(ProviderSafety.MANUAL_RESOLUTION)).isZero();
       worker.resume();
@@ -65,7 +65,7 @@ class PausedWorkerTest {
   @EnumSource(names = {"CLAIMED", "STARTED"})
   void workerPausedBeforeItsHandoff_isRefused(Breakpoint breakpoint) {
     fixture.enqueueAll();
-    try (WorkerProcess worker = paused(breakpoint, 4, 1, 100)) {
+    try (WorkerProcess worker = startAndPause(breakpoint, 4, 1, 100)) {
       fixture.recover();
       worker.resume();
 
@@ -86,7 +86,7 @@ class PausedWorkerTest {
   @Test
   void workerPausedAfterItsEffect_finishesItsSuspendedJobs() {
     fixture.enqueueAll();
-    try (WorkerProcess worker = paused(Breakpoint.SENT, 4, 1, 100)) {
+    try (WorkerProcess worker = startAndPause(Breakpoint.SENT, 4, 1, 100)) {
       fixture.recover();
       worker.resume();
 
@@ -101,9 +101,9 @@ class PausedWorkerTest {
   @Test
   void workerPausedBeforeItsHandoff_isRefusedAfterATakeover() throws Exception {
     fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
-    try (WorkerProcess worker = paused(Breakpoint.STARTED, 1, 1, 100)) {
+    try (WorkerProcess worker = startAndPause(Breakpoint.STARTED, 1, 1, 100)) {
       fixture.loseLeases();
-      BlockedWorker competitor = fixture.hold(Breakpoint.STARTED);
+      BlockedWorker competitor = fixture.blockWorkerAt(Breakpoint.STARTED);
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR104 PROVIDER_KEYED");
@@ -118,7 +118,7 @@ class PausedWorkerTest {
   void workerPausedPastAnUnrecoveredLease_isRefusedAndContinuesWithANewOne() {
     fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
     // With a larger limit, the same run could claim the job again.
-    try (WorkerProcess worker = paused(Breakpoint.STARTED, 1, 2, 1)) {
+    try (WorkerProcess worker = startAndPause(Breakpoint.STARTED, 1, 2, 1)) {
       worker.resume();
 
       assertThat(worker.next()).isEqualTo("refused DUR105 PROVIDER_KEYED");
@@ -132,7 +132,7 @@ class PausedWorkerTest {
   }
 
   /** Pauses a worker with the given number of attempts at the breakpoint and expires its leases. */
-  private WorkerProcess paused(Breakpoint breakpoint, int attempts, int runs, int maxJobs) {
+  private WorkerProcess startAndPause(Breakpoint breakpoint, int attempts, int runs, int maxJobs) {
     WorkerProcess worker = WorkerProcess.start(fixture, breakpoint, runs, maxJobs);
     assertThat(worker.next(attempts)).containsOnly("at " + breakpoint);
     worker.pause();
@@ -143,13 +143,17 @@ class PausedWorkerTest {
   /**
    * Checks a job whose outcome arrived after its claim was lost.
    *
-   * @param late the expected permit state of the lost claim
+   * @param lostPermit the expected permit state of the lost claim
    */
-  private void assertFinalState(ProviderSafety safety, String state, int effects, String late) {
+  private void assertFinalState(
+      ProviderSafety safety, String state, int effects, String lostPermit) {
     assertThat(fixture.state(safety)).isEqualTo(state);
     assertThat(fixture.effects(safety)).isEqualTo(effects);
     assertThat(fixture.store.history(fixture.work(safety))).contains(" late_outcome");
     assertThat(fixture.permits(safety))
-        .isEqualTo(state.equals("succeeded") && !late.equals("applied") ? late + " applied" : late);
+        .isEqualTo(
+            state.equals("succeeded") && !lostPermit.equals("applied")
+                ? lostPermit + " applied"
+                : lostPermit);
   }
 }

@@ -19,10 +19,10 @@ class PlantedFaultTest {
   @ParameterizedTest
   @EnumSource
   void fault_isDetected(Fault fault, @TempDir Path directory) throws IOException {
-    Path changed = MutationCompiler.compile(fault.mutations(), directory);
+    Path mutatedClasses = MutationCompiler.compile(fault.mutations(), directory);
     String server = PostgresServer.shared().setting();
     try (ChildJvm process =
-        ChildJvm.start(List.of(changed), FaultMain.class, fault.name(), server)) {
+        ChildJvm.start(List.of(mutatedClasses), FaultMain.class, fault.name(), server)) {
       assertThat(process.next()).contains(fault.rule.name());
     }
   }

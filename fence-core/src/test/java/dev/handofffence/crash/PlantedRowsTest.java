@@ -15,7 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The history checker must detect limits, pauses, failovers and runs that the workers never saw.
+ * Changes limit, pause, failover and schedule rows after the jobs have run. The history checker
+ * must report the resulting violations.
  */
 class PlantedRowsTest {
 
@@ -36,7 +37,7 @@ class PlantedRowsTest {
   void ignoredRow_isDetected(Rule rule, String table, String row) throws Exception {
     try (CrashFixture fixture = new CrashFixture()) {
       fixture.enqueue(ProviderSafety.IDEMPOTENT);
-      BlockedWorker first = fixture.hold(Breakpoint.SENT);
+      BlockedWorker first = fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.enqueue(ProviderSafety.PROVIDER_KEYED);
       fixture.recover();
       first.resume();

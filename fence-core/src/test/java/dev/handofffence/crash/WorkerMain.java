@@ -32,8 +32,8 @@ final class WorkerMain implements Breakpoints {
     UUID epoch = UUID.fromString(arguments[1]);
     Worker.Builder worker =
         CrashFixture.worker(
-            connections(arguments[0], DurableDatabase.RUNTIME),
-            connections(arguments[0], DurableDatabase.DISPATCHER),
+            dataSource(arguments[0], DurableDatabase.RUNTIME),
+            dataSource(arguments[0], DurableDatabase.DISPATCHER),
             epoch,
             new ProviderClient(Integer.parseInt(arguments[2])),
             breakpoints);
@@ -58,7 +58,7 @@ final class WorkerMain implements Breakpoints {
     ChildJvm.print("refused " + problem.code() + ' ' + safety);
   }
 
-  private static DataSource connections(String url, String role) {
+  private static DataSource dataSource(String url, String role) {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl(url);
     source.setUser(role);

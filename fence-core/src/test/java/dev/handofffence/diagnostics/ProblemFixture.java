@@ -122,7 +122,7 @@ final class ProblemFixture implements AutoCloseable {
   /** The tenth consecutive decode failure suspends the job. */
   Problem suspendedByACodecThatThrows() {
     UUID work = enqueue();
-    change("dispatch", "decode_failure_count = 9");
+    updateAll("dispatch", "decode_failure_count = 9");
     WorkContract<String, String> deployed =
         SEND.version(2)
             .upgrade(
@@ -146,7 +146,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem retryAmbiguousJob() {
     enqueue();
-    change("dispatch", "ambiguous = true");
+    updateAll("dispatch", "ambiguous = true");
     return refused(operator().retry(WorkFilter.all(), TICKET));
   }
 
@@ -169,7 +169,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem retryPastTheWindow() {
     UUID work = enqueue();
-    change("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");
+    updateAll("dispatch", "ambiguous = true, repeat_until = clock_timestamp()");
     return refused(operator().retry(jobFilter(SCOPE, work), TICKET));
   }
 
@@ -266,7 +266,7 @@ final class ProblemFixture implements AutoCloseable {
     AtomicReference<@Nullable OperationResult<HandoffResult>> result = new AtomicReference<>();
     runOnce(
         work -> {
-          change(table, assignments);
+          updateAll(table, assignments);
           result.set(handOff(work.fence()));
           return WorkExit.retryBeforeEffect("refused");
         });
@@ -275,13 +275,13 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem fenceAfterItsInvocation() throws SQLException {
     enqueue();
-    AtomicReference<@Nullable HandoffFence> kept = new AtomicReference<>();
+    AtomicReference<@Nullable HandoffFence> retained = new AtomicReference<>();
     runOnce(
         work -> {
-          kept.set(work.fence());
+          retained.set(work.fence());
           return WorkExit.succeeded("sent");
         });
-    return refused(handOff(Objects.requireNonNull(kept.get())));
+    return refused(handOff(Objects.requireNonNull(retained.get())));
   }
 
   Problem successWithoutAHandoff() {
@@ -372,7 +372,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem workerAfterAFailover() {
-    change("server", "timeline = 0");
+    updateAll("server", "timeline = 0");
     try (Worker running = worker(Body.executor(SEND, sending())).start()) {
       return awaitProblem(running, Problem.FAILOVER_DETECTED);
     }
@@ -384,7 +384,7 @@ final class ProblemFixture implements AutoCloseable {
         "CREATE OR REPLACE FUNCTION durable.pending_failover() RETURNS text RETURN NULL");
     try (Worker running = worker(Body.executor(SEND, sending())).start()) {
       Awaitility.await().atMost(TIMEOUT).until(() -> running.health().isHealthy());
-      change("server", "timeline = 0");
+      updateAll("server", "timeline = 0");
       enqueue();
       return awaitProblem(running, Problem.STALE_TIMELINE);
     }
@@ -449,8 +449,8 @@ final class ProblemFixture implements AutoCloseable {
     return WorkOperator.of(database.operator());
   }
 
-  private void runOnce(Body<String, String> executors) {
-    worker(Body.executor(SEND, executors)).runOnce(1, Duration.ofMinutes(5));
+  private void runOnce(Body<String, String> body) {
+    worker(Body.executor(SEND, body)).runOnce(1, Duration.ofMinutes(5));
   }
 
   private static Body<String, String> sending() {
@@ -479,7 +479,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   /** Updates all rows as the superuser, bypassing triggers. */
-  private void change(String table, String assignments) {
+  private void updateAll(String table, String assignments) {
     database.executeWithoutTriggers("UPDATE durable.%s SET %s".formatted(table, assignments));
   }
 

@@ -55,13 +55,14 @@ class CommandsTest {
   @ParameterizedTest
   @MethodSource("pages")
   void everyLink_resolves(Page page) {
-    Path at = Page.REPOSITORY.resolve(page.name());
+    Path pagePath = Page.REPOSITORY.resolve(page.name());
     LINK.matcher(page.text())
         .results()
         .filter(link -> !link.group(1).contains("://"))
         .forEach(
             link -> {
-              Path target = link.group(1).isEmpty() ? at : at.resolveSibling(link.group(1));
+              Path target =
+                  link.group(1).isEmpty() ? pagePath : pagePath.resolveSibling(link.group(1));
               assertThat(target).as("%s: %s", page, link.group()).exists();
               if (link.group(2) != null) {
                 assertThat(anchors(Page.of(target.normalize())))

@@ -50,25 +50,25 @@ class SqlSnippetsTest {
         var statement = connection.createStatement()) {
       connection.setAutoCommit(false);
       for (String role : assumedRoles(sql)) {
-        statement.execute("CREATE ROLE " + named(role));
+        statement.execute("CREATE ROLE " + withUniqueRoles(role));
       }
-      statement.execute(named(sql).replaceAll("\\bdb\\b", database.name()));
+      statement.execute(withUniqueRoles(sql).replaceAll("\\bdb\\b", database.name()));
       connection.rollback();
     }
   }
 
   private static Set<String> assumedRoles(String sql) {
     Set<String> roles = new TreeSet<>();
-    Matcher named = ROLE.matcher(sql);
-    while (named.find()) {
-      if (!sql.contains("CREATE ROLE " + named.group())) {
-        roles.add(named.group());
+    Matcher matcher = ROLE.matcher(sql);
+    while (matcher.find()) {
+      if (!sql.contains("CREATE ROLE " + matcher.group())) {
+        roles.add(matcher.group());
       }
     }
     return roles;
   }
 
-  private String named(String sql) {
+  private String withUniqueRoles(String sql) {
     return ROLE.matcher(sql).replaceAll("$0_" + roleSuffix);
   }
 

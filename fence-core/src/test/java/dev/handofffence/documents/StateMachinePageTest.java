@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 /** Checks that docs/state-machine.md lists exactly the states and suspend reasons of the API. */
 class StateMachinePageTest {
 
-  private static final Pattern STEP = Pattern.compile("(\\w+|\\[\\*]) --> (\\w+|\\[\\*])");
+  private static final Pattern TRANSITION = Pattern.compile("(\\w+|\\[\\*]) --> (\\w+|\\[\\*])");
   private static final Pattern REASON = Pattern.compile("^\\| `(\\w+)` \\| ", Pattern.MULTILINE);
 
   private final String page = Page.of(Page.REPOSITORY.resolve("docs/state-machine.md")).text();
 
   @Test
   void diagram_coversEveryState() {
-    assertThat(statesOfTheDiagram(2)).isEqualTo(names(WorkState.values()));
-    assertThat(statesOfTheDiagram(1)).isEqualTo(names(WorkState.values()));
+    assertThat(diagramStates(2)).isEqualTo(names(WorkState.values()));
+    assertThat(diagramStates(1)).isEqualTo(names(WorkState.values()));
     assertThat(page).contains("succeeded --> [*]").doesNotContain("succeeded --> r");
   }
 
@@ -34,10 +34,11 @@ class StateMachinePageTest {
         .isEqualTo(names(SuspendReason.values()));
   }
 
-  private Set<String> statesOfTheDiagram(int side) {
-    return STEP.matcher(page)
+  private Set<String> diagramStates(int group) {
+    return TRANSITION
+        .matcher(page)
         .results()
-        .map(step -> step.group(side))
+        .map(transition -> transition.group(group))
         .filter(state -> !state.equals("[*]"))
         .collect(toSet());
   }

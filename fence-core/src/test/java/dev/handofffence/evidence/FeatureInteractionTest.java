@@ -32,7 +32,7 @@ class FeatureInteractionTest {
   @Test
   void latePendingOutcome_stopsTheNextHandoff() {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     payment.loseLease();
     payment.resolve(Evidence.notApplied());
     payment.run(
@@ -67,15 +67,15 @@ class FeatureInteractionTest {
     "IDEMPOTENT, ch_2, 0"
   })
   void lateSuccessDuringTheNextSend_revealsASecondEffect(
-      ProviderSafety safety, String second, int conflicts) {
+      ProviderSafety safety, String secondResult, int conflicts) {
     Payment payment = new Payment(store, safety);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     loseClaim();
     payment.resolve(Evidence.notApplied());
     payment.attempt(
         key -> {
           respond.run();
-          return WorkExit.succeeded(second);
+          return WorkExit.succeeded(secondResult);
         });
 
     assertThat(payment.sends).hasValue(2);
@@ -108,7 +108,7 @@ class FeatureInteractionTest {
   @Test
   void noDataLoss_keepsTheAmbiguityOfAPendingOperation() {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
     respond.run();
 
@@ -121,7 +121,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
     payment.reconciler =
         (work, token) -> work.reference().map(Evidence::applied).orElseGet(Evidence::notApplied);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
     respond.run();
     payment.timeOut();
@@ -172,7 +172,7 @@ class FeatureInteractionTest {
   @ValueSource(booleans = {true, false})
   void successOfAnOlderEpoch_finishesTheJob(boolean released) {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     store.rotateEpoch();
     if (released) {
       releaseAndRecover(payment);
@@ -191,7 +191,7 @@ class FeatureInteractionTest {
   @Test
   void pendingOutcomeOfAnOlderEpoch_keepsItsReference() {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     store.rotateEpoch();
     respond.run();
     releaseAndRecover(payment);
@@ -210,7 +210,7 @@ class FeatureInteractionTest {
     payment.attempt(key -> Payment.pending("pi_1"));
     payment.complete("pi_1", Evidence.rejected("declined"));
     payment.retry();
-    Runnable respond = payment.freeze(Payment.pending("pi_2"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_2"));
     loseClaim();
     respond.run();
     assertThat(payment.details().reference()).contains("pi_2");
@@ -225,7 +225,7 @@ class FeatureInteractionTest {
   void rejectionOfALostClaim_endsTheWait(
       ProviderSafety safety, OutcomeStatus status, WorkState state) {
     Payment payment = new Payment(store, safety);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
     respond.run();
     payment.complete("other", Evidence.rejected("declined"));

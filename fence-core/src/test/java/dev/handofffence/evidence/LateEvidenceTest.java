@@ -27,7 +27,7 @@ class LateEvidenceTest {
   @Test
   void lateSuccess_finishesASuspendedJobWithItsResult() {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
     assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
     respond.run();
@@ -39,7 +39,7 @@ class LateEvidenceTest {
   @Test
   void lateSuccess_overridesARunningReconciler() {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
     payment.reconciler =
         (work, token) -> {
@@ -55,7 +55,7 @@ class LateEvidenceTest {
   @Test
   void lateSuccess_stopsTheNextHandoff() {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
     payment.resolve(Evidence.notApplied());
     payment.run(
@@ -71,7 +71,7 @@ class LateEvidenceTest {
   @Test
   void lateSuccessOfACanceledJob_isAConflictUntilAcknowledged() {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
     payment.resolve(Evidence.notApplied());
     payment.cancel();
@@ -98,7 +98,7 @@ class LateEvidenceTest {
   void failedJobWithALatePendingOutcome_isResentOnlyAfterItsRejection(
       boolean rejected, Effect effect, int sends) {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     payment.loseLease();
     payment.resolve(Evidence.rejected("not_found"));
     respond.run();
@@ -114,7 +114,7 @@ class LateEvidenceTest {
   @Test
   void lateRejection_doesNotRuleOutALaterAttempt() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
-    Runnable respond = payment.freeze(WorkExit.rejected("declined"));
+    Runnable respond = payment.blockInSend(WorkExit.rejected("declined"));
     payment.loseLease();
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     respond.run();
@@ -127,7 +127,7 @@ class LateEvidenceTest {
   @Test
   void secondEffect_isAConflict() {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
     payment.resolve(Evidence.notApplied());
     payment.attempt(key -> WorkExit.succeeded("ch_2"));
@@ -139,11 +139,11 @@ class LateEvidenceTest {
   @ParameterizedTest
   @CsvSource({"PROVIDER_KEYED, ch_1, 0", "PROVIDER_KEYED, ch_2, 1", "IDEMPOTENT, ch_2, 0"})
   void repeatedSend_conflictsOnlyIfTheProviderDidNotDeduplicate(
-      ProviderSafety safety, String second, int conflicts) {
+      ProviderSafety safety, String secondResult, int conflicts) {
     Payment payment = new Payment(STORE, safety);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    payment.attempt(key -> WorkExit.succeeded(second));
+    payment.attempt(key -> WorkExit.succeeded(secondResult));
     respond.run();
     assertThat(payment.conflicts()).hasSize(conflicts);
   }
@@ -165,7 +165,7 @@ class LateEvidenceTest {
   @Test
   void successAfterTheDeadline_succeeds() {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(WorkExit.succeeded("ch_1"));
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     STORE.passDeadline(payment.id);
     respond.run();
     assertThat(payment.work().result()).contains("ch_1");

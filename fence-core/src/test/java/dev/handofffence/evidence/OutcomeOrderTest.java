@@ -81,7 +81,7 @@ class OutcomeOrderTest {
       throws SQLException {
     Payment payment = new Payment(STORE, safety, RUNTIME, DISPATCHER);
     payment.reconciler = (work, token) -> providerOutcome;
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     for (Step step : order) {
       switch (step) {
         case WEBHOOK -> deliver(payment, providerOutcome);

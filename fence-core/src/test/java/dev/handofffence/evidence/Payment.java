@@ -98,7 +98,7 @@ final class Payment {
   }
 
   /** Starts an attempt that blocks in the send. The returned action lets it report the exit. */
-  Runnable freeze(WorkExit<String> exit) {
+  Runnable blockInSend(WorkExit<String> exit) {
     CompletableFuture<Void> sending = new CompletableFuture<>();
     CompletableFuture<WorkExit<String>> response = new CompletableFuture<>();
     CompletableFuture<Void> run =

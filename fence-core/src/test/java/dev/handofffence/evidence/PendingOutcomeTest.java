@@ -72,7 +72,7 @@ class PendingOutcomeTest {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     payment.attempt(key -> Payment.pending("pi_1"));
     payment.resolve(Evidence.notApplied());
-    Runnable respond = payment.freeze(Payment.pending("pi_2"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_2"));
     assertThat(payment.complete("pi_1", Evidence.rejected("no_funds")))
         .isEqualTo(OutcomeStatus.RECORDED);
     respond.run();
@@ -102,7 +102,7 @@ class PendingOutcomeTest {
   void earlyWebhookThatContradictsTheResponse_isAConflict(boolean paid) {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     Runnable respond =
-        payment.freeze(paid ? WorkExit.rejected("declined") : WorkExit.succeeded("paid"));
+        payment.blockInSend(paid ? WorkExit.rejected("declined") : WorkExit.succeeded("paid"));
     payment.complete("pi_1", paid ? Evidence.applied("paid") : Evidence.rejected("declined"));
     respond.run();
     assertThat(payment.work().result()).contains("paid");
@@ -113,7 +113,7 @@ class PendingOutcomeTest {
   @ValueSource(booleans = {true, false})
   void webhookThatCommitsWhileTheWorkerWaits_isApplied(boolean paid) throws Exception {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
-    Runnable respond = payment.freeze(Payment.pending("pi_1"));
+    Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     try (Connection tx = STORE.database.runtime().getConnection()) {
       tx.setAutoCommit(false);
       payment
@@ -136,7 +136,7 @@ class PendingOutcomeTest {
   @Test
   void earlySuccess_survivesDisablingTheScope() {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
-    Runnable respond = payment.freeze(WorkExit.ambiguous("timeout"));
+    Runnable respond = payment.blockInSend(WorkExit.ambiguous("timeout"));
     assertThat(payment.complete("pi_1", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.RECORDED);
     payment.operator.disableScope(payment.work().scope(), Payment.AUDIT);
@@ -164,7 +164,7 @@ class PendingOutcomeTest {
   void details_reportTheEffectFromClaimToContradiction() {
     Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     assertDetails(job, WorkStatus.QUEUED, Effect.NO, "free worker");
-    Runnable finish = job.freeze(Payment.pending("op_1"));
+    Runnable finish = job.blockInSend(Payment.pending("op_1"));
     assertDetails(job, WorkStatus.RUNNING, Effect.UNKNOWN, "Claimed");
     assertThat(job.details().runningAttempt().orElseThrow().worker()).isPresent();
     finish.run();

@@ -135,7 +135,7 @@ class FailoverRecoveryTest {
     assertThat(merchant.charges("order")).containsExactly(0, 1, 0, 0);
   }
 
-  /** The same retry may have been run and lost. */
+  /** The former primary may already have run a retry that the failover lost. */
   @Test
   void retryOfAJobThatFinishedBeforeTheFailover_skipsLeaseGenerations() {
     merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));

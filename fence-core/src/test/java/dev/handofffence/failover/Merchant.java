@@ -77,7 +77,7 @@ final class Merchant {
 
   void enqueue(String order, Duration delay) {
     queue.enqueueAllAndCommit(
-        each(safety -> contract(safety).request(order, "10 EUR").delay(delay)));
+        perSafety(safety -> contract(safety).request(order, "10 EUR").delay(delay)));
   }
 
   void cancel(String order) {
@@ -87,12 +87,12 @@ final class Merchant {
   }
 
   List<WorkState> states(String order) {
-    return each(safety -> queue.find(contract(safety), order).orElseThrow().state());
+    return perSafety(safety -> queue.find(contract(safety), order).orElseThrow().state());
   }
 
   /** Counts the charges of an order, whatever their provider keys. */
   List<Integer> charges(String order) {
-    return each(safety -> charges(safety, order));
+    return perSafety(safety -> charges(safety, order));
   }
 
   private int charges(ProviderSafety safety, String order) {
@@ -112,17 +112,19 @@ final class Merchant {
     return Worker.builder(queue)
         .dispatcher(dispatcher)
         .register(
-            new Charging(IDEMPOTENT),
-            reconcilesKeyedJobs ? new Reconciling(PROVIDER_KEYED) : new Charging(PROVIDER_KEYED),
-            new Reconciling(RECONCILE_BEFORE_RETRY),
-            new Charging(MANUAL_RESOLUTION));
+            new ChargeExecutor(IDEMPOTENT),
+            reconcilesKeyedJobs
+                ? new ReconcilingExecutor(PROVIDER_KEYED)
+                : new ChargeExecutor(PROVIDER_KEYED),
+            new ReconcilingExecutor(RECONCILE_BEFORE_RETRY),
+            new ChargeExecutor(MANUAL_RESOLUTION));
   }
 
   void run() {
     assertThat(worker().runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }
 
-  private static <T> List<T> each(Function<ProviderSafety, T> value) {
+  private static <T> List<T> perSafety(Function<ProviderSafety, T> value) {
     return Stream.of(ProviderSafety.values()).map(value).toList();
   }
 
@@ -137,10 +139,10 @@ final class Merchant {
     return "receipt";
   }
 
-  private class Charging implements WorkExecutor<String, String> {
+  private class ChargeExecutor implements WorkExecutor<String, String> {
     private final ProviderSafety safety;
 
-    Charging(ProviderSafety safety) {
+    ChargeExecutor(ProviderSafety safety) {
       this.safety = safety;
     }
 
@@ -159,8 +161,9 @@ final class Merchant {
     }
   }
 
-  private final class Reconciling extends Charging implements WorkReconciler<String, String> {
-    Reconciling(ProviderSafety safety) {
+  private final class ReconcilingExecutor extends ChargeExecutor
+      implements WorkReconciler<String, String> {
+    ReconcilingExecutor(ProviderSafety safety) {
       super(safety);
     }
 

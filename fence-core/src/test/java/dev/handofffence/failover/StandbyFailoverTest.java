@@ -182,15 +182,15 @@ class StandbyFailoverTest {
   private Merchant deploy() {
     sql(primary, DurableDatabase.script("create-example-roles.sql"));
     sql(primary, "ALTER ROLE " + DurableDatabase.OWNER + " LOGIN");
-    WorkStore.of(as(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES).deploy();
+    WorkStore.of(dataSource(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES).deploy();
     return new Merchant(
-        as(DurableDatabase.OWNER),
-        as(DurableDatabase.RUNTIME),
-        as(DurableDatabase.DISPATCHER),
-        as(DurableDatabase.OPERATOR));
+        dataSource(DurableDatabase.OWNER),
+        dataSource(DurableDatabase.RUNTIME),
+        dataSource(DurableDatabase.DISPATCHER),
+        dataSource(DurableDatabase.OPERATOR));
   }
 
-  private DataSource as(String role) {
+  private DataSource dataSource(String role) {
     var source = new PGSimpleDataSource();
     source.setUrl(
         "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?targetServerType=primary&hostRecheckSeconds=0"

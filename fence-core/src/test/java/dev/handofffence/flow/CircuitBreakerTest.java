@@ -47,13 +47,13 @@ class CircuitBreakerTest {
 
     List<Integer> probes = new ArrayList<>();
     for (int i = 0; i < 12; i++) {
-      flow.pass(COOLDOWN);
+      flow.advance(COOLDOWN);
       probes.add(flow.run(contract, DOWN).size());
     }
 
     assertThat(probes).containsExactly(1, 0, 1, 0, 0, 1, 0, 0, 1, 0, 0, 1);
     assertThat(flow.ready(contract).stream().mapToInt(WorkView::attempt).sum()).isEqualTo(2);
-    flow.pass(Duration.ofMinutes(15));
+    flow.advance(Duration.ofMinutes(15));
     flow.operator.retry(WorkFilter.all().withContract(contract.name()), AUDIT);
     assertThat(flow.run(contract, OK)).hasSize(10);
   }
@@ -100,7 +100,7 @@ class CircuitBreakerTest {
     flow.enqueue(contract, 6, "a");
     flow.run(contract, DOWN);
     flow.operator.pause(FlowTarget.ofProvider("paused"), AUDIT);
-    flow.pass(DAY);
+    flow.advance(DAY);
     assertThat(flow.run(contract, OK)).isEmpty();
     assertThat(flow.provider("paused").get(0).waiting())
         .map(FlowWait::reason)
@@ -120,7 +120,7 @@ class CircuitBreakerTest {
     flow.enqueue(contract, 1, "c");
     assertThat(flow.run(contract, OK)).containsExactly("c");
 
-    flow.pass(COOLDOWN);
+    flow.advance(COOLDOWN);
     assertThat(flow.run(contract, OK)).containsExactly("a", "a");
   }
 
@@ -129,11 +129,11 @@ class CircuitBreakerTest {
     var contract = contract();
     flow.enqueue(contract, 2, "a", "b");
     flow.run(contract, WorkExit.throttled("http_429", DAY), 1);
-    flow.pass(Duration.ofMinutes(50));
+    flow.advance(Duration.ofMinutes(50));
     assertThat(flow.run(contract, OK)).isEmpty();
     assertThat(flow.waiting(contract).reason()).isEqualTo(Reason.THROTTLED);
 
-    flow.pass(Duration.ofMinutes(10));
+    flow.advance(Duration.ofMinutes(10));
     assertThat(flow.run(contract, OK)).hasSize(3);
   }
 }

@@ -156,9 +156,9 @@ class ClusterLimitsTest {
       awaitEmptyBucket();
       for (int day = 1; day < DAYS; day++) {
         if (killDays.contains(day)) {
-          passDayWithAKill(nodes);
+          advanceDayAndKillWorker(nodes);
         } else {
-          flow.pass(FlowFixture.DAY);
+          flow.advance(FlowFixture.DAY);
         }
         awaitEmptyBucket();
       }
@@ -180,11 +180,11 @@ class ClusterLimitsTest {
   }
 
   /** Blocks the provider, kills a worker that has a lease, and waits until its slots are reused. */
-  private void passDayWithAKill(Map<String, ChildJvm> nodes) throws SQLException {
+  private void advanceDayAndKillWorker(Map<String, ChildJvm> nodes) throws SQLException {
     String leases = " FROM durable.dispatch JOIN durable.worker ON worker_id = lease_owner";
     try (CallerSession provider = CallerSession.open(flow.store.database.superuser())) {
       provider.execute("LOCK public.ledger");
-      flow.pass(FlowFixture.DAY);
+      flow.advance(FlowFixture.DAY);
       until(() -> count("count(*)" + leases) == 4);
       String victim = flow.store.database.queryValue("SELECT display_name" + leases);
       Objects.requireNonNull(nodes.remove(victim)).kill();

@@ -103,7 +103,7 @@ final class FlowFixture implements AutoCloseable {
     return operator.providers().stream().filter(each -> each.name().equals(name)).toList();
   }
 
-  void pass(Duration time) {
+  void advance(Duration time) {
     store.database.execute(
         """
         UPDATE durable.provider_state

@@ -54,7 +54,7 @@ class LimitTest {
           return OK;
         };
     flow.enqueue(first, 4, "a");
-    var one = Background.start(() -> flow.worker(first, blocking).runOnce(100, TIMEOUT));
+    var firstRun = Background.start(() -> flow.worker(first, blocking).runOnce(100, TIMEOUT));
     until(() -> flow.provider("slow").get(0).running() == 2);
     flow.enqueue(second, 1, "a");
     assertThat(flow.run(second, OK)).isEmpty();
@@ -66,7 +66,7 @@ class LimitTest {
     assertThat(flow.waiting(second).reason()).isEqualTo(Reason.CONCURRENCY_LIMIT);
 
     respond.countDown();
-    one.result();
+    firstRun.result();
     assertThat(flow.ready(first)).isEmpty();
     assertThat(flow.run(second, OK)).hasSize(2);
   }
@@ -85,7 +85,7 @@ class LimitTest {
               return OK;
             });
     for (int day = 0; day < 24; day++) {
-      flow.pass(DAY);
+      flow.advance(DAY);
       worker.runOnce(1_000, TIMEOUT);
     }
 
@@ -130,15 +130,15 @@ class LimitTest {
   @Test
   void saturatedWorker_doesNotSpin() {
     var contract = contract().provider(Provider.named("rare").limit(Limit.rate(1, DAY)));
-    try (FlowFixture own = new FlowFixture(Store.unpooled())) {
-      WorkRows.of(own.store.database, contract).inScopes("'s' || n").write(100);
+    try (FlowFixture isolated = new FlowFixture(Store.unpooled())) {
+      WorkRows.of(isolated.store.database, contract).inScopes("'s' || n").write(100);
       LongSupplier claims =
           () ->
               Long.parseLong(
-                  own.store.database.queryValue(
+                  isolated.store.database.queryValue(
                       "SELECT seq_scan FROM pg_stat_user_tables WHERE relname = 'pause'"));
       long startedAt = System.nanoTime();
-      try (Worker worker = own.worker(contract, work -> OK).start()) {
+      try (Worker worker = isolated.worker(contract, work -> OK).start()) {
         until(() -> claims.getAsLong() >= 5);
         assertThat(worker.drain(TIMEOUT)).isTrue();
       }
@@ -191,7 +191,7 @@ class LimitTest {
         .containsExactly(higher);
 
     assertThat(flow.operator.resetLimit(vip, AUDIT)).isTrue();
-    flow.pass(DAY);
+    flow.advance(DAY);
     assertThat(flow.run(contract, OK)).containsExactlyInAnyOrder("a", "b");
     assertThat(flow.run(contract.provider(Provider.named("mail")), OK)).hasSize(12);
   }

@@ -178,15 +178,15 @@ class PauseTest {
 
   @Test
   void manyPauses_allApply() {
-    try (FlowFixture own = new FlowFixture()) {
+    try (FlowFixture isolated = new FlowFixture()) {
       var contract = contract();
-      WorkRows.of(own.store.database, contract).inScopes("'s' || n").write(100);
-      own.store.database.execute(
+      WorkRows.of(isolated.store.database, contract).inScopes("'s' || n").write(100);
+      isolated.store.database.execute(
           "INSERT INTO durable.pause SELECT scope_key, '', '', now(), 'anna', 'unpaid' FROM durable.scope WHERE scope_id <> 's7'");
-      own.operator.pause(FlowTarget.ofContract(contract.name()), AUDIT);
-      assertThat(own.run(contract, OK)).isEmpty();
-      own.operator.resume(FlowTarget.ofContract(contract.name()), AUDIT);
-      assertThat(own.run(contract, OK)).containsExactly("s7");
+      isolated.operator.pause(FlowTarget.ofContract(contract.name()), AUDIT);
+      assertThat(isolated.run(contract, OK)).isEmpty();
+      isolated.operator.resume(FlowTarget.ofContract(contract.name()), AUDIT);
+      assertThat(isolated.run(contract, OK)).containsExactly("s7");
     }
   }
 }

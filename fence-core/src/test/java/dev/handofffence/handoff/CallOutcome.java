@@ -30,7 +30,7 @@ enum CallOutcome {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
-      assertThat(callFence(work, tx, t -> record(t, operation)))
+      assertThat(callFence(work, tx, connection -> record(connection, operation)))
           .matches(result -> result.orElseThrow().handoffPrepared());
     }
   },
@@ -39,7 +39,7 @@ enum CallOutcome {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
-      assertThat(callFence(work, tx, t -> !record(t, operation)))
+      assertThat(callFence(work, tx, connection -> !record(connection, operation)))
           .matches(result -> !result.orElseThrow().handoffPrepared());
     }
   },
@@ -49,7 +49,7 @@ enum CallOutcome {
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
       work.update(Row.DISPATCH, "lease_generation = 2");
-      assertThat(callFence(work, tx, t -> record(t, operation)))
+      assertThat(callFence(work, tx, connection -> record(connection, operation)))
           .isEqualTo(OperationResult.failure(Problem.CLAIM_LOST));
     }
   },
@@ -58,10 +58,10 @@ enum CallOutcome {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation)
         throws Exception {
-      Step expireLease =
-          t -> {
+      Callback expireLease =
+          connection -> {
             work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp()");
-            return record(t, operation);
+            return record(connection, operation);
           };
       assertThat(callFence(work, tx, expireLease))
           .isEqualTo(OperationResult.failure(Problem.LEASE_EXPIRED));
@@ -71,9 +71,9 @@ enum CallOutcome {
   THREW {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
-      Step throwing =
-          t -> {
-            record(t, operation);
+      Callback throwing =
+          connection -> {
+            record(connection, operation);
             throw new IOException("gave up");
           };
       assertThatThrownBy(() -> callFence(work, tx, throwing))
@@ -86,9 +86,9 @@ enum CallOutcome {
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
       CancellationSource source = new CancellationSource();
       ConnectionHandoffCallback<SQLException> cancel =
-          (t, token) -> {
+          (connection, token) -> {
             source.cancel();
-            return record(t, operation);
+            return record(connection, operation);
           };
       assertThatThrownBy(() -> work.handOff(tx, cancel, source.token()))
           .isExactlyInstanceOf(CancellationException.class);
@@ -98,10 +98,11 @@ enum CallOutcome {
   SWALLOWED_AN_ERROR {
     @Override
     void produce(DurableDatabase database, RunningJob work, Connection tx, String operation) {
-      Step swallow =
-          t -> {
-            record(t, operation);
-            assertThatThrownBy(() -> execute(t, "SELECT 1/0")).isInstanceOf(SQLException.class);
+      Callback swallow =
+          connection -> {
+            record(connection, operation);
+            assertThatThrownBy(() -> execute(connection, "SELECT 1/0"))
+                .isInstanceOf(SQLException.class);
             return true;
           };
       assertThatThrownBy(() -> callFence(work, tx, swallow))
@@ -130,7 +131,7 @@ enum CallOutcome {
       execute(tx, "SET LOCAL lock_timeout = '5ms'");
       try (CallerSession other = CallerSession.open(database.superuser())) {
         other.execute("SELECT 1 FROM durable.work WHERE " + work.key() + " FOR UPDATE");
-        assertThatThrownBy(() -> callFence(work, tx, t -> record(t, operation)))
+        assertThatThrownBy(() -> callFence(work, tx, connection -> record(connection, operation)))
             .isInstanceOfSatisfying(
                 DataAccessException.class, e -> assertThat(e.sqlState()).isEqualTo("55P03"));
       }
@@ -138,7 +139,7 @@ enum CallOutcome {
     }
   };
 
-  private interface Step {
+  private interface Callback {
     boolean run(Connection transaction) throws Exception;
   }
 
@@ -151,18 +152,18 @@ enum CallOutcome {
     return this == PREPARED;
   }
 
-  private static OperationResult<HandoffResult> callFence(RunningJob work, Connection tx, Step step)
-      throws Exception {
+  private static OperationResult<HandoffResult> callFence(
+      RunningJob work, Connection tx, Callback callback) throws Exception {
     return work.handOff(
-        tx, (transaction, token) -> step.run(transaction), CancellationToken.none());
+        tx, (transaction, token) -> callback.run(transaction), CancellationToken.none());
   }
 
   private static void assertViolation(
       RunningJob work, Connection tx, String operation, String sql) {
-    Step violate =
-        t -> {
-          execute(t, sql);
-          return record(t, operation);
+    Callback violate =
+        connection -> {
+          execute(connection, sql);
+          return record(connection, operation);
         };
     assertThatThrownBy(() -> callFence(work, tx, violate))
         .isExactlyInstanceOf(HandoffViolationException.class);

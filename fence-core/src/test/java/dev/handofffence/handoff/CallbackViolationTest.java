@@ -43,13 +43,13 @@ class CallbackViolationTest extends HandoffFixture {
         "SET TRANSACTION READ ONLY                  | access mode",
         "ROLLBACK TO SAVEPOINT durable_cb           | savepoint",
       })
-  void callbackThatChangesTheSession_isAViolationAndEverythingIsRestored(String sql, String named)
-      throws Exception {
+  void callbackThatChangesTheSession_isAViolationAndEverythingIsRestored(
+      String sql, String expectedMessage) throws Exception {
     String searchPath = caller.queryValue("SHOW search_path");
 
     assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "violation") && run(tx, sql)))
         .isInstanceOf(HandoffViolationException.class)
-        .hasMessageContaining(named);
+        .hasMessageContaining(expectedMessage);
     assertAllLocked();
     assertSavepointsReleased();
     assertThat(caller.scopes()).isEmpty();
@@ -135,25 +135,25 @@ class CallbackViolationTest extends HandoffFixture {
 
   @Test
   void callbackThatCommits_neverSucceeds() throws Exception {
-    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::commit)))
+    assertThatThrownBy(() -> callFence((tx, token) -> runAndApprove(tx::commit)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatRollsBack_neverSucceeds() throws Exception {
-    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::rollback)))
+    assertThatThrownBy(() -> callFence((tx, token) -> runAndApprove(tx::rollback)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatTurnsAutocommitOn_neverSucceeds() throws Exception {
-    assertThatThrownBy(() -> callFence((tx, token) -> then(() -> tx.setAutoCommit(true))))
+    assertThatThrownBy(() -> callFence((tx, token) -> runAndApprove(() -> tx.setAutoCommit(true))))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
   @Test
   void callbackThatClosesTheConnection_neverSucceeds() throws Exception {
-    assertThatThrownBy(() -> callFence((tx, token) -> then(tx::close)))
+    assertThatThrownBy(() -> callFence((tx, token) -> runAndApprove(tx::close)))
         .isInstanceOf(HandoffCleanupException.class);
   }
 
@@ -366,7 +366,7 @@ class CallbackViolationTest extends HandoffFixture {
     void run() throws SQLException;
   }
 
-  private static boolean then(SqlAction action) throws SQLException {
+  private static boolean runAndApprove(SqlAction action) throws SQLException {
     action.run();
     return true;
   }

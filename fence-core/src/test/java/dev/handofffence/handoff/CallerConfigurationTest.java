@@ -181,10 +181,10 @@ class CallerConfigurationTest extends HandoffFixture {
 
   @Test
   void callersOwnSavepoint_undoesAPreparedHandoff() throws Exception {
-    var mine = caller.connection().setSavepoint("mine");
+    var savepoint = caller.connection().setSavepoint("mine");
     assertThat(callFence((tx, token) -> record(tx, "undone")).orElseThrow().handoffPrepared())
         .isTrue();
-    caller.connection().rollback(mine);
+    caller.connection().rollback(savepoint);
     caller.commit();
 
     assertThat(application.isRecorded("undone")).isFalse();
@@ -246,8 +246,8 @@ class CallerConfigurationTest extends HandoffFixture {
         == 1;
   }
 
-  private static void addListenerIf(boolean wanted, DSLContext dsl) {
-    if (wanted) {
+  private static void addListenerIf(boolean condition, DSLContext dsl) {
+    if (condition) {
       dsl.configuration().set(ExecuteListener.onExecuteStart(context -> {}));
     }
   }

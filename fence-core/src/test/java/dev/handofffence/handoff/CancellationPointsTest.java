@@ -136,12 +136,12 @@ class CancellationPointsTest extends HandoffFixture {
   void cancelAfterTheCallback_isSeenBeforeTheDecision() throws Exception {
     mark(caller.connection(), "undecided");
     AtomicBoolean hasReturned = new AtomicBoolean();
-    Connection watched =
-        watching(caller.connection(), "isClosed", () -> cancelIf(hasReturned.get()));
+    Connection intercepted =
+        intercepting(caller.connection(), "isClosed", () -> cancelIf(hasReturned.get()));
     assertCanceled(
         () ->
             work.handOff(
-                watched,
+                intercepted,
                 (tx, t) -> record(tx, "undecided") && !hasReturned.getAndSet(true),
                 source.token()));
     assertOnlyMarkerCommits("undecided");
@@ -154,7 +154,7 @@ class CancellationPointsTest extends HandoffFixture {
   }
 
   /** Returns a proxy that runs an action before the given method. */
-  private static Connection watching(Connection real, String method, Runnable before) {
+  private static Connection intercepting(Connection real, String method, Runnable before) {
     return (Connection)
         Proxy.newProxyInstance(
             Connection.class.getClassLoader(),

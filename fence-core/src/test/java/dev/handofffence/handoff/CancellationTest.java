@@ -73,10 +73,10 @@ class CancellationTest extends HandoffFixture {
   @Test
   void tokenCanceledAfterTheLockQuery_isSeenBeforeTheDecision() throws Exception {
     CancellationSource source = new CancellationSource();
-    Connection watched = cancelingAfterRoundTrip(1, source);
+    Connection intercepted = cancelingAfterRoundTrip(1, source);
 
     assertThatThrownBy(
-            () -> work.run(fence -> fence.execute(watched, (tx, t) -> true, source.token())))
+            () -> work.run(fence -> fence.execute(intercepted, (tx, t) -> true, source.token())))
         .isInstanceOf(CancellationException.class);
     assertNothingLocked();
     assertSavepointsReleased();
@@ -85,11 +85,11 @@ class CancellationTest extends HandoffFixture {
   @Test
   void tokenCanceledAfterTheLockQuery_winsOverARefusal() throws Exception {
     CancellationSource source = new CancellationSource();
-    Connection watched = cancelingAfterRoundTrip(1, source);
+    Connection intercepted = cancelingAfterRoundTrip(1, source);
     work.update(Row.DISPATCH, "lease_generation = 2");
 
     assertThatThrownBy(
-            () -> work.run(fence -> fence.execute(watched, (tx, t) -> true, source.token())))
+            () -> work.run(fence -> fence.execute(intercepted, (tx, t) -> true, source.token())))
         .isInstanceOf(CancellationException.class);
     assertNothingLocked();
   }
@@ -106,23 +106,23 @@ class CancellationTest extends HandoffFixture {
                     PreparedStatement.class,
                     requireNonNull((PreparedStatement) statement),
                     "close",
-                    nothing -> {
+                    result -> {
                       source.cancel();
-                      return nothing;
+                      return result;
                     })
                 : statement);
   }
 
   /** Returns a proxy that replaces the result of one method. */
   private static <T> T intercepting(
-      Class<T> type, T real, String method, UnaryOperator<@Nullable Object> returnValue) {
+      Class<T> type, T real, String method, UnaryOperator<@Nullable Object> mapResult) {
     Object proxy =
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, called, arguments) -> {
               Object result = called.invoke(real, arguments);
-              return called.getName().equals(method) ? returnValue.apply(result) : result;
+              return called.getName().equals(method) ? mapResult.apply(result) : result;
             });
     return type.cast(proxy);
   }
@@ -131,7 +131,7 @@ class CancellationTest extends HandoffFixture {
   @Test
   void interruptedThread_hasItsFlagClearedDuringSqlAndRestored() throws Exception {
     List<Boolean> interrupted = new ArrayList<>();
-    Connection watched =
+    Connection intercepted =
         intercepting(
             Connection.class,
             caller.connection(),
@@ -146,7 +146,7 @@ class CancellationTest extends HandoffFixture {
           work.run(
                   fence ->
                       fence.execute(
-                          watched,
+                          intercepted,
                           (tx, t) -> Thread.currentThread().isInterrupted(),
                           CancellationToken.none()))
               .orElseThrow()

@@ -70,8 +70,8 @@ class EpochRotationTest extends HandoffFixture {
     database.execute("TRUNCATE app.ledger");
     List<Background<Integer>> workers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      RunningJob own = RunningJob.create(database);
-      workers.add(Background.start(() -> handOffUntilRefused(own)));
+      RunningJob job = RunningJob.create(database);
+      workers.add(Background.start(() -> handOffUntilRefused(job)));
     }
     Waits.until(database, "SELECT count(*) >= 20 FROM app.ledger");
     assertThat(rotate()).isNotEqualTo(epoch());
@@ -86,12 +86,12 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   /** Returns how many handoffs it has committed. */
-  private int handOffUntilRefused(RunningJob own) throws Exception {
+  private int handOffUntilRefused(RunningJob job) throws Exception {
     try (CallerSession session = CallerSession.open(database)) {
       for (int count = 0; ; count++) {
-        String operation = own.scopeId() + " " + count;
+        String operation = job.scopeId() + " " + count;
         OperationResult<HandoffResult> result =
-            own.handOff(
+            job.handOff(
                 session.connection(),
                 (tx, token) -> record(tx, operation),
                 CancellationToken.none());

@@ -41,7 +41,7 @@ class ExecuteListenerTest extends HandoffFixture {
     List<Object> binds = new ArrayList<>();
     List<Object> data = new ArrayList<>();
     Configuration jooq =
-        with(
+        withListener(
             ExecuteListener.onExecuteEnd(
                 context -> {
                   sql.add(context.sql());
@@ -62,9 +62,10 @@ class ExecuteListenerTest extends HandoffFixture {
 
     assertThat(sql)
         .satisfiesExactly(
-            entry -> assertThat(entry).contains("\"durable\".\"permit\"", "for no key update"),
+            lockQuery ->
+                assertThat(lockQuery).contains("\"durable\".\"permit\"", "for no key update"),
             callback -> assertThat(callback).contains("app.ledger"),
-            exit -> assertThat(exit).contains("RELEASE SAVEPOINT durable_op"));
+            finalChecks -> assertThat(finalChecks).contains("RELEASE SAVEPOINT durable_op"));
     assertThat(backends).containsOnly(caller.backend());
     assertThat(binds).contains(work.id());
     assertThat(data).containsOnly("t-1");
@@ -75,7 +76,7 @@ class ExecuteListenerTest extends HandoffFixture {
   void exceptionTranslator_seesTheErrorButDoesNotChangeALateRefusal() throws Exception {
     List<String> states = new ArrayList<>();
     Configuration jooq =
-        with(
+        withListener(
             ExecuteListener.onException(
                 context -> {
                   states.add(Objects.requireNonNull(context.sqlException()).getSQLState());
@@ -118,7 +119,9 @@ class ExecuteListenerTest extends HandoffFixture {
     for (boolean approve : List.of(false, true)) {
       String operation = work.id() + " " + approve;
       var result =
-          execute(with(listener), (tx, token) -> record(caller.connection(), operation) && approve);
+          execute(
+              withListener(listener),
+              (tx, token) -> record(caller.connection(), operation) && approve);
 
       assertThat(result.orElseThrow().handoffPrepared()).isEqualTo(approve);
       assertAllLocked();
@@ -130,7 +133,7 @@ class ExecuteListenerTest extends HandoffFixture {
 
   @Test
   void cancellation_endsALockWait() throws Exception {
-    Configuration jooq = with(ExecuteListener.onExecuteStart(context -> {}));
+    Configuration jooq = withListener(ExecuteListener.onExecuteStart(context -> {}));
     CancellationSource source = new CancellationSource();
     int backend = caller.backend();
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
@@ -149,7 +152,7 @@ class ExecuteListenerTest extends HandoffFixture {
     assertSavepointsReleased();
   }
 
-  private Configuration with(ExecuteListener listener) {
+  private Configuration withListener(ExecuteListener listener) {
     return DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration().derive(listener);
   }
 

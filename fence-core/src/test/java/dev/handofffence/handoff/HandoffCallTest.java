@@ -28,40 +28,40 @@ class HandoffCallTest extends HandoffFixture {
   void callback_getsTheExactConfigurationAndTokenOnce() throws Exception {
     Configuration transaction = DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
     CancellationToken token = new CancellationSource().token();
-    List<Object> given = new ArrayList<>();
+    List<Object> arguments = new ArrayList<>();
 
     work.run(
         fence ->
             fence.execute(
                 transaction,
                 (configuration, cancellation) -> {
-                  given.add(configuration);
-                  given.add(cancellation);
+                  arguments.add(configuration);
+                  arguments.add(cancellation);
                   return true;
                 },
                 token));
 
-    assertThat(given).hasSize(2);
-    assertThat(given.get(0)).isSameAs(transaction);
-    assertThat(given.get(1)).isSameAs(token);
+    assertThat(arguments).hasSize(2);
+    assertThat(arguments.get(0)).isSameAs(transaction);
+    assertThat(arguments.get(1)).isSameAs(token);
   }
 
   @Test
   void callback_getsTheExactConnectionAndTokenOnce() throws Exception {
     CancellationToken token = new CancellationSource().token();
-    List<Object> given = new ArrayList<>();
+    List<Object> arguments = new ArrayList<>();
 
     callFence(
         (connection, cancellation) -> {
-          given.add(connection);
-          given.add(cancellation);
+          arguments.add(connection);
+          arguments.add(cancellation);
           return true;
         },
         token);
 
-    assertThat(given).hasSize(2);
-    assertThat(given.get(0)).isSameAs(caller.connection());
-    assertThat(given.get(1)).isSameAs(token);
+    assertThat(arguments).hasSize(2);
+    assertThat(arguments.get(0)).isSameAs(caller.connection());
+    assertThat(arguments.get(1)).isSameAs(token);
   }
 
   @Test

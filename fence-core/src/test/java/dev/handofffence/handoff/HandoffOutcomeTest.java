@@ -70,8 +70,7 @@ class HandoffOutcomeTest extends HandoffFixture {
   @Test
   void callbackFalse_rollsBackItsWritesAndKeepsTheLocks() throws Exception {
     mark(caller.connection(), "false");
-    HandoffResult result =
-        callFence((tx, token) -> record(tx, "false") && refuseAuthority()).orElseThrow();
+    HandoffResult result = callFence((tx, token) -> record(tx, "false") && deny()).orElseThrow();
 
     assertThat(result.handoffPrepared()).isFalse();
     assertAllLocked();
@@ -229,7 +228,7 @@ class HandoffOutcomeTest extends HandoffFixture {
     assertSavepointsReleased();
   }
 
-  private static boolean refuseAuthority() {
+  private static boolean deny() {
     return false;
   }
 

@@ -152,10 +152,10 @@ class KilledBackendTest extends HandoffFixture {
   void serverUnresponsiveWhenTheTokenIsCanceled_throwsCleanupException(String statement)
       throws Exception {
     CancellationSource source = new CancellationSource();
-    try (WireFault silence = proxy.hold(before(sql -> sql.contains(statement)))) {
+    try (WireFault stall = proxy.hold(before(sql -> sql.contains(statement)))) {
       var call =
           Background.start(() -> callFence((tx, token) -> record(tx, "canceled"), source.token()));
-      silence.awaitReached();
+      stall.awaitReached();
       source.cancel();
       assertThatThrownBy(call::result)
           .isExactlyInstanceOf(HandoffCleanupException.class)
@@ -166,10 +166,10 @@ class KilledBackendTest extends HandoffFixture {
 
   /** The server never responds, so the fence must time out. */
   private void assertTimesOut(WirePoint point, Callable<?> call) throws Exception {
-    try (WireFault silence = proxy.hold(point)) {
+    try (WireFault stall = proxy.hold(point)) {
       assertThatThrownBy(Background.start(call)::result)
           .isExactlyInstanceOf(HandoffCleanupException.class);
-      assertThat(silence.isReached()).isTrue();
+      assertThat(stall.isReached()).isTrue();
     }
   }
 

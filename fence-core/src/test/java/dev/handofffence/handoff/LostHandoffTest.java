@@ -93,7 +93,7 @@ class LostHandoffTest {
 
   /** Runs one handoff per job. Uncommitted transactions stay open. */
   private static List<Prepared> handOff(List<RunningJob> jobs, boolean commits) throws Exception {
-    List<Prepared> ids = new ArrayList<>();
+    List<Prepared> handoffs = new ArrayList<>();
     for (RunningJob work : jobs) {
       CallerSession caller = CallerSession.open(database);
       HandoffResult result =
@@ -102,13 +102,13 @@ class LostHandoffTest {
                   (tx, token) -> ApplicationSchema.record(tx, work.scopeId()),
                   CancellationToken.none())
               .orElseThrow();
-      ids.add(new Prepared(work, result, caller.queryValue("SELECT pg_current_xact_id()")));
+      handoffs.add(new Prepared(work, result, caller.queryValue("SELECT pg_current_xact_id()")));
       if (commits) {
         caller.commit();
         caller.close();
       }
     }
-    return ids;
+    return handoffs;
   }
 
   private static void commitUnrelated(int transactions) throws SQLException {

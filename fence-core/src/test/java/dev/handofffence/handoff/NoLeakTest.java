@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class NoLeakTest extends HandoffFixture {
 
-  enum Failing {
+  enum Scenario {
     LOCK_QUERY_TIMES_OUT(DataAccessException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
@@ -125,7 +125,7 @@ class NoLeakTest extends HandoffFixture {
 
     private final Class<? extends Exception> type;
 
-    Failing(Class<? extends Exception> type) {
+    Scenario(Class<? extends Exception> type) {
       this.type = type;
     }
 
@@ -134,10 +134,10 @@ class NoLeakTest extends HandoffFixture {
 
   @ParameterizedTest
   @EnumSource
-  void message_isAFixedText(Failing failing) {
-    Throwable thrown = catchThrowable(() -> failing.call(this));
+  void message_isAFixedText(Scenario scenario) {
+    Throwable thrown = catchThrowable(() -> scenario.call(this));
 
-    assertThat(thrown).isInstanceOf(failing.type);
+    assertThat(thrown).isInstanceOf(scenario.type);
     assertNothingLeaks(thrown.toString());
     for (Throwable suppressed : thrown.getSuppressed()) {
       if (!(suppressed instanceof SQLException)) {

@@ -55,14 +55,14 @@ class RefusalOrderTest extends HandoffFixture {
   @EnumSource
   void visibleRowThatCannotBeLocked_isReportedAsInconsistentSchema(Row row) throws Exception {
     try (DurableDatabase damaged = DurableDatabase.create()) {
-      RunningJob hidden = RunningJob.create(damaged);
+      RunningJob job = RunningJob.create(damaged);
       damaged.execute(
           "DROP POLICY scope_isolation ON %1$s; CREATE POLICY seen ON %1$s FOR SELECT USING (true)"
               .formatted(row.table()));
 
       try (CallerSession session = CallerSession.open(damaged)) {
         OperationResult<HandoffResult> result =
-            hidden.run(
+            job.run(
                 fence ->
                     fence.execute(
                         session.connection(), (tx, token) -> true, CancellationToken.none()));

@@ -41,14 +41,14 @@ class RestrictedRoleTest extends HandoffFixture {
 
   @Test
   void callback_seesAndChangesItsOwnScopeOnly() throws Exception {
-    RunningJob others = RunningJob.create(database);
+    RunningJob otherJob = RunningJob.create(database);
     work.handOff(
         caller.connection(),
         (tx, token) -> {
           assertThat(caller.queryValue("SELECT string_agg(work_id::text, ' ') FROM durable.work"))
               .isEqualTo(work.id().toString());
           assertThat(changeDispatchOf(work)).isEqualTo(1);
-          assertThat(changeDispatchOf(others)).isZero();
+          assertThat(changeDispatchOf(otherJob)).isZero();
           return true;
         },
         CancellationToken.none());

@@ -43,7 +43,8 @@ class ScopeRestorationTest extends HandoffFixture {
 
   static Stream<Arguments> priorScopesAndOutcomes() {
     return Stream.of(Prior.values())
-        .flatMap(prior -> Stream.of(CallOutcome.values()).map(end -> Arguments.of(prior, end)));
+        .flatMap(
+            prior -> Stream.of(CallOutcome.values()).map(outcome -> Arguments.of(prior, outcome)));
   }
 
   @ParameterizedTest

@@ -194,7 +194,7 @@ class UsageErrorTest extends HandoffFixture {
   @Test
   void transactionOnACopyOfTheStore_isRefused() throws Exception {
     try (DurableDatabase copy = DurableDatabase.create();
-        CallerSession stray = CallerSession.open(copy)) {
+        CallerSession copySession = CallerSession.open(copy)) {
       for (String table :
           List.of("epoch", "store", "contract", "scope", "work", "dispatch", "permit")) {
         String rows = database.queryValue("SELECT json_agg(t) FROM durable." + table + " t");
@@ -205,7 +205,9 @@ class UsageErrorTest extends HandoffFixture {
       }
 
       assertThatThrownBy(
-              () -> work.handOff(stray.connection(), (tx, token) -> true, CancellationToken.none()))
+              () ->
+                  work.handOff(
+                      copySession.connection(), (tx, token) -> true, CancellationToken.none()))
           .isInstanceOfSatisfying(
               FenceException.class, e -> assertThat(e.problem()).isEqualTo(Problem.STORE_MISMATCH));
     }
@@ -240,12 +242,12 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   /** Another transaction holds every lock, so any lock request would time out. */
-  private void assertRefusedBeforeAnyLock(String observed) throws Exception {
+  private void assertRefusedBeforeAnyLock(String expectedMessage) throws Exception {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.holdEpoch();
       competitor.holdScope(work);
       competitor.hold(work, EnumSet.allOf(Row.class));
-      assertTransactionRequired(this::callFenceExpectingNoCallback, observed);
+      assertTransactionRequired(this::callFenceExpectingNoCallback, expectedMessage);
     }
     assertNothingLocked();
     assertStillUsable();
@@ -255,11 +257,11 @@ class UsageErrorTest extends HandoffFixture {
     assertThat(caller.queryValue("SELECT 'usable'")).isEqualTo("usable");
   }
 
-  private static void assertTransactionRequired(ThrowingCallable call, String observed) {
+  private static void assertTransactionRequired(ThrowingCallable call, String expectedMessage) {
     assertThatThrownBy(call)
         .isInstanceOfSatisfying(
             FenceException.class,
             e -> assertThat(e.problem()).isEqualTo(Problem.TRANSACTION_REQUIRED))
-        .hasMessageContaining(observed);
+        .hasMessageContaining(expectedMessage);
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Triggers acquire the exclusive scope and epoch locks, even for manual updates. */
 class ScopeAndEpochLockTest {
 
-  private static final String BIND =
+  private static final String SET_SCOPE =
       "SELECT set_config('durable.scopes', format('{%s}', durable.scope_key('mine')), true)";
   private static final String DISABLE =
       "UPDATE durable.scope SET disabled_at = now(), disabled_by = 'olga', disable_reason = 'left'";
@@ -26,7 +26,7 @@ class ScopeAndEpochLockTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @BeforeEach
-  void fill() {
+  void insertRows() {
     ScopedRows.insert(database, "mine");
   }
 
@@ -34,7 +34,7 @@ class ScopeAndEpochLockTest {
   void scopeChange_holdsTheScopeLockExclusively() throws SQLException {
     try (Connection operator = database.operator().getConnection()) {
       operator.setAutoCommit(false);
-      run(operator, BIND);
+      run(operator, SET_SCOPE);
       run(operator, DISABLE);
 
       assertThat(modeHeld()).isEqualTo("ExclusiveLock");
@@ -50,7 +50,8 @@ class ScopeAndEpochLockTest {
       runtime.setAutoCommit(false);
       run(runtime, "SELECT pg_advisory_xact_lock_shared(" + SCOPE_KEY + ")");
 
-      assertThat(SqlProbe.of(database.operator(), BIND, DISABLE)).isEqualTo(LOCK_NOT_AVAILABLE);
+      assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE))
+          .isEqualTo(LOCK_NOT_AVAILABLE);
       runtime.rollback();
     }
   }
@@ -79,8 +80,8 @@ class ScopeAndEpochLockTest {
 
   @Test
   void disablingAScope_isPermanent() {
-    assertThat(SqlProbe.of(database.operator(), BIND, DISABLE)).isEqualTo(SqlProbe.OK);
-    assertThat(SqlProbe.of(database.operator(), BIND, DISABLE, DISABLE)).isEqualTo("55000");
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE)).isEqualTo(SqlProbe.OK);
+    assertThat(SqlProbe.of(database.operator(), SET_SCOPE, DISABLE, DISABLE)).isEqualTo("55000");
     assertThat(
             SqlProbe.of(
                 database.superuser(), DISABLE, "UPDATE durable.scope SET disabled_at = NULL"))

@@ -59,14 +59,14 @@ class ClaimIdentityTest {
 
   @ParameterizedTest
   @EnumSource
-  void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Other other) throws SQLException {
+  void workerOfAnotherStoreOrEpoch_findsAndWritesNothing(Mismatch mismatch) throws SQLException {
     UUID work = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
-    UUID free = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
-    try (SteppedWorker worker = new SteppedWorker(store, other.identity(store.identity()))) {
+    UUID unclaimed = store.write(Store.definition(ProviderSafety.IDEMPOTENT));
+    try (SteppedWorker worker = new SteppedWorker(store, mismatch.identity(store.identity()))) {
       Claim claim = store.lease(Store.SCOPE, work, worker.id);
       String before = store.snapshotOf(work);
 
-      assertThat(worker.claimPartitionOf(free)).isEmpty();
+      assertThat(worker.claimPartitionOf(unclaimed)).isEmpty();
       assertThat(worker.renew(claim)).isNull();
       assertThat(worker.finish(claim, Exit.SUCCEEDED)).isNull();
       assertThat(worker.finish(claim, Exit.RETRY)).isNull();
@@ -74,14 +74,14 @@ class ClaimIdentityTest {
     }
   }
 
-  enum Other {
+  enum Mismatch {
     STORE,
     EPOCH;
 
-    StoreIdentity identity(StoreIdentity ours) {
+    StoreIdentity identity(StoreIdentity actual) {
       return this == STORE
-          ? new StoreIdentity(UUID.randomUUID(), ours.epoch())
-          : new StoreIdentity(ours.storeId(), UUID.randomUUID());
+          ? new StoreIdentity(UUID.randomUUID(), actual.epoch())
+          : new StoreIdentity(actual.storeId(), UUID.randomUUID());
     }
   }
 

@@ -198,10 +198,10 @@ class LateOutcomeTest {
       }
       assertThat(worker.finish(other, Exit.SUCCEEDED)).isEqualTo(NextState.SUCCEEDED);
 
-      var alone = worker.finishInBackground(claim, Exit.SUCCEEDED);
+      var blockedOutcome = worker.finishInBackground(claim, Exit.SUCCEEDED);
       worker.awaitBlockedBy(handoff);
       handoff.commit();
-      assertThat(alone.result()).isEqualTo(NextState.SUCCEEDED);
+      assertThat(blockedOutcome.result()).isEqualTo(NextState.SUCCEEDED);
     }
   }
 

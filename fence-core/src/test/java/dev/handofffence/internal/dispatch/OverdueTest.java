@@ -85,7 +85,9 @@ class OverdueTest {
     assertThat(store.state(work)).isEqualTo("suspended/ambiguous_outcome");
   }
 
-  /** Its handoff could commit between the second statement's snapshot and its lock. */
+  /**
+   * The skipped job's handoff could commit between the second statement's snapshot and its lock.
+   */
   @Test
   void jobThatTheFirstStatementSkipped_isNotRecoveredByTheSecond() throws SQLException {
     UUID work = write();
@@ -201,13 +203,13 @@ class OverdueTest {
   /** A request in flight needs time to reach the provider. */
   @ParameterizedTest
   @CsvSource({"RECONCILE_BEFORE_RETRY, 00:00:30", "MANUAL_RESOLUTION, null"})
-  void ambiguousJob_isReconciledAfterOneLeaseDuration(ProviderSafety safety, String pause)
+  void ambiguousJob_isReconciledAfterOneLeaseDuration(ProviderSafety safety, String delay)
       throws SQLException {
     UUID work = store.write(Store.definition(safety));
 
     worker.finish(worker.claim(work), Exit.UNKNOWN);
 
-    assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(pause);
+    assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(delay);
   }
 
   private void loseLease(UUID work) throws SQLException {

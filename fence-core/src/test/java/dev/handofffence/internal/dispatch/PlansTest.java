@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class PlansTest {
 
-  private static final int OTHERS = Integer.getInteger("fence.test.pending", 100_000);
+  private static final int OTHER_JOBS = Integer.getInteger("fence.test.pending", 100_000);
   private static final int FINISHED = Integer.getInteger("fence.test.finished", 50_000);
   private static final int INSERT_BATCH_SIZE = 500_000;
   private static final int BATCH = 8;
@@ -39,28 +39,30 @@ class PlansTest {
       Instant.parse("2026-01-01T01:00:00Z").getEpochSecond() * 1_000_000;
   private static final String LONG_AGO = "timestamptz '2026-01-01 00:00:00Z'";
 
-  private final WorkContract<String, String> ours = Store.definition(ProviderSafety.IDEMPOTENT);
-  private final WorkContract<String, String> others = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> supportedContract =
+      Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> otherContract =
+      Store.definition(ProviderSafety.IDEMPOTENT);
   private final WorkContract<String, String> enqueueContract =
       Store.definition(ProviderSafety.IDEMPOTENT);
 
   @Test
   void pageReads_doNotGrowWithStoreSize() throws SQLException {
     try (Store store = Store.unpooled();
-        PageCounter steps = new PageCounter(store)) {
-      WorkRows.of(store.database, ours).in(Store.SCOPE).write(15 * BATCH);
-      steps.run();
-      Map<String, Integer> few = steps.run();
+        PageCounter counter = new PageCounter(store)) {
+      WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(15 * BATCH);
+      counter.run();
+      Map<String, Integer> smallStorePages = counter.run();
 
       fill(store);
-      Map<String, Integer> many = steps.run();
+      Map<String, Integer> largeStorePages = counter.run();
 
-      assertThat(many)
+      assertThat(largeStorePages)
           .allSatisfy(
               (step, pages) ->
                   assertThat(pages)
                       .as(step)
-                      .isLessThanOrEqualTo(2 * few.getOrDefault(step, 0) + 50));
+                      .isLessThanOrEqualTo(2 * smallStorePages.getOrDefault(step, 0) + 50));
     }
   }
 
@@ -69,7 +71,7 @@ class PlansTest {
   void everyOperation_findsLeaseByKey() throws SQLException {
     try (Store store = Store.unpooled();
         SteppedWorker worker = new SteppedWorker(store)) {
-      WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
+      WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(2 * BATCH);
       List<Claim> claims =
           worker.claim(Partitions.of(store.database), 2 * BATCH, 2 * BATCH).stream()
               .map(ClaimedWork::claim)
@@ -91,24 +93,24 @@ class PlansTest {
         SteppedWorker worker = new SteppedWorker(store)) {
       leaveDeadRows(store);
       store.database.execute("VACUUM (TRUNCATE false) durable.dispatch");
-      WorkRows.of(store.database, others)
+      WorkRows.of(store.database, otherContract)
           .inScopes("'later'")
           .due("now() + interval '1 day'")
-          .write(OTHERS / 10);
-      WorkRows.of(store.database, ours).in(Store.SCOPE).write(2 * BATCH);
+          .write(OTHER_JOBS / 10);
+      WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(2 * BATCH);
       List<Claim> claims =
           worker
               .claim(Partitions.of(store.database, "due_at < now()"), 2 * BATCH, 2 * BATCH)
               .stream()
               .map(ClaimedWork::claim)
               .toList();
-      long before = readByKey(store, worker);
+      long before = primaryKeyReads(store, worker);
 
       worker.renew(claims);
       finish(worker, claims.subList(0, BATCH), Exit.SUCCEEDED);
       finish(worker, claims.subList(BATCH, 2 * BATCH), Exit.RETRY);
 
-      assertThat(readByKey(store, worker) - before).isLessThan(OTHERS / 10);
+      assertThat(primaryKeyReads(store, worker) - before).isLessThan(OTHER_JOBS / 10);
     }
   }
 
@@ -117,7 +119,7 @@ class PlansTest {
   @ValueSource(ints = {1, BATCH})
   void flowControl_costsAnOrdinaryJobAtMostFivePercent(int partitions) throws SQLException {
     try (Store store = Store.unpooled();
-        PageCounter steps = new PageCounter(store)) {
+        PageCounter counter = new PageCounter(store)) {
       for (int i = 0; i < partitions; i++) {
         WorkRows.of(store.database, Store.definition(ProviderSafety.IDEMPOTENT))
             .in("tenant-" + i)
@@ -125,23 +127,23 @@ class PlansTest {
       }
       List<PartitionCursor> backlog = Partitions.of(store.database);
       Map<String, Integer> pages = new TreeMap<>();
-      pages.put("unused", steps.oneJob(backlog));
+      pages.put("unused", counter.pagesPerJob(backlog));
       store
           .worker(
-              others.provider(Provider.named("other").limit(Limit.concurrency(1))),
+              otherContract.provider(Provider.named("other").limit(Limit.concurrency(1))),
               work -> WorkExit.succeeded(""))
           .runOnce(1, Duration.ofMinutes(5));
-      pages.put("unrelated provider", steps.oneJob(backlog));
+      pages.put("unrelated provider", counter.pagesPerJob(backlog));
       store.operator().pause(FlowTarget.ofProvider("other"), AuditInfo.reason("outage"));
       store.operator().pause(FlowTarget.ofScope(Store.SCOPE), AuditInfo.reason("review"));
-      pages.put("unrelated provider and pauses", steps.oneJob(backlog));
-      String allot =
+      pages.put("unrelated provider and pauses", counter.pagesPerJob(backlog));
+      String functionDefinition =
           store.database.queryValue("SELECT pg_get_functiondef('durable.allot_claims'::regproc)");
-      store.database.execute(allot.replaceFirst("BEGIN", "BEGIN RETURN;"));
-      int without = steps.oneJob(backlog);
+      store.database.execute(functionDefinition.replaceFirst("BEGIN", "BEGIN RETURN;"));
+      int baseline = counter.pagesPerJob(backlog);
 
-      System.out.printf("Pages per job: %d without flow control, %s%n", without, pages);
-      assertThat(pages.values()).allMatch(each -> each * 100 <= without * 105);
+      System.out.printf("Pages per job: %d without flow control, %s%n", baseline, pages);
+      assertThat(pages.values()).allMatch(each -> each * 100 <= baseline * 105);
     }
   }
 
@@ -152,7 +154,7 @@ class PlansTest {
             + " WHERE relname IN ('dispatch', 'work') AND idx_scan > 0");
   }
 
-  private static long readByKey(Store store, SteppedWorker worker) throws SQLException {
+  private static long primaryKeyReads(Store store, SteppedWorker worker) throws SQLException {
     flushCounters(worker.connection);
     return Long.parseLong(
         store.database.queryValue(
@@ -161,24 +163,26 @@ class PlansTest {
 
   private void fill(Store store) {
     for (int remaining = FINISHED; remaining > 0; remaining -= INSERT_BATCH_SIZE) {
-      WorkRows.of(store.database, ours)
+      WorkRows.of(store.database, supportedContract)
           .in(Store.SCOPE)
           .writeSucceeded(Math.min(remaining, INSERT_BATCH_SIZE));
     }
-    WorkRows.of(store.database, others).inScopes("'tenant-' || n % 100").write(OTHERS / 2);
+    WorkRows.of(store.database, otherContract)
+        .inScopes("'tenant-' || n % 100")
+        .write(OTHER_JOBS / 2);
     store.database.executeWithoutTriggers(
         "UPDATE durable.dispatch SET epoch_no = 0, deadline_at = now() WHERE work_id IN"
             + " (SELECT work_id FROM durable.dispatch ORDER BY work_id DESC LIMIT 10000)");
     store.database.execute("VACUUM durable.dispatch");
-    WorkRows.of(store.database, ours)
+    WorkRows.of(store.database, supportedContract)
         .inScopes("'later'")
         .due("now() + interval '1 day'")
-        .write(OTHERS / 2);
+        .write(OTHER_JOBS / 2);
     leaveDeadRows(store);
   }
 
   private void leaveDeadRows(Store store) {
-    WorkRows.of(store.database, ours).in(Store.SCOPE).due(LONG_AGO).write(10_000);
+    WorkRows.of(store.database, supportedContract).in(Store.SCOPE).due(LONG_AGO).write(10_000);
     store.database.executeWithoutTriggers(
         """
         WITH gone AS (DELETE FROM durable.dispatch WHERE due_at = %s RETURNING scope_key, work_id)
@@ -195,7 +199,7 @@ class PlansTest {
     private final SteppedWorker worker;
     private final Connection dispatcher;
     private final DispatchPoller poller;
-    private final LostLeases lost;
+    private final LostLeases lostLeases;
 
     PageCounter(Store store) throws SQLException {
       this.store = store;
@@ -203,8 +207,10 @@ class PlansTest {
       this.dispatcher = store.database.dispatcher().getConnection();
       this.poller =
           new DispatchPoller(
-              store.identity(), new ContractTable(), row -> row.name().equals(ours.name()));
-      this.lost = new LostLeases(store.identity());
+              store.identity(),
+              new ContractTable(),
+              row -> row.name().equals(supportedContract.name()));
+      this.lostLeases = new LostLeases(store.identity());
     }
 
     Map<String, Integer> run() throws SQLException {
@@ -214,7 +220,7 @@ class PlansTest {
                   store.database,
                   "due_at < now() AND contract_key ="
                       + " (SELECT contract_key FROM durable.contract WHERE name = '%s')"
-                          .formatted(ours.name()))
+                          .formatted(supportedContract.name()))
               .get(0)
               .partition();
       List<PartitionCursor> partitions = List.of(new PartitionCursor(partition, FIXED_TIME));
@@ -234,19 +240,19 @@ class PlansTest {
       pages.put("succeed", countFinish(claims.subList(0, BATCH), Exit.SUCCEEDED));
       pages.put("retry", countFinish(claims.subList(BATCH, 2 * BATCH), Exit.CLAIM_RELEASED));
       pages.put("fail", countFinish(claims.subList(2 * BATCH, 3 * BATCH), Exit.NO_EFFECT));
-      List<Claim> dead = claims.subList(3 * BATCH, 4 * BATCH);
-      dead.forEach(claim -> store.expireLease(claim.workId()));
+      List<Claim> expired = claims.subList(3 * BATCH, 4 * BATCH);
+      expired.forEach(claim -> store.expireLease(claim.workId()));
       pages.put("overdue", count(dispatcher, () -> poller.overdue(dispatcher, 100)));
       pages.put(
           "settle",
           count(
               worker.connection,
-              () -> lost.settle(worker.connection, poller.overdue(dispatcher, 100))));
+              () -> lostLeases.settle(worker.connection, poller.overdue(dispatcher, 100))));
       return pages;
     }
 
     /** Returns the pages for enqueueing, claiming and finishing one job, with cached plans. */
-    int oneJob(List<PartitionCursor> partitions) throws SQLException {
+    int pagesPerJob(List<PartitionCursor> partitions) throws SQLException {
       WorkQueue queue = store.queue().scope(Store.SCOPE);
       int pages = Integer.MAX_VALUE;
       for (int i = 0; i < 8; i++) {

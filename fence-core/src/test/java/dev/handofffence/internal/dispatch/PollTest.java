@@ -25,8 +25,10 @@ import org.junit.jupiter.api.Test;
 /** Polling with the dispatcher role. */
 class PollTest {
 
-  private final WorkContract<String, String> ours = Store.definition(ProviderSafety.IDEMPOTENT);
-  private final WorkContract<String, String> others = Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> supportedContract =
+      Store.definition(ProviderSafety.IDEMPOTENT);
+  private final WorkContract<String, String> otherContract =
+      Store.definition(ProviderSafety.IDEMPOTENT);
   private final ContractTable contracts = new ContractTable();
   private final List<ContractRow> checked = new ArrayList<>();
 
@@ -53,7 +55,7 @@ class PollTest {
         contracts,
         contract -> {
           checked.add(contract);
-          return contract.name().equals(ours.name());
+          return contract.name().equals(supportedContract.name());
         });
   }
 
@@ -64,8 +66,8 @@ class PollTest {
 
   @Test
   void poll_findsEveryDuePartitionRegardlessOfSize() throws SQLException {
-    WorkRows.of(store.database, ours).inScopes("'tenant-' || n % 5").write(500);
-    WorkRows.of(store.database, ours).in(Store.SCOPE).priority(9).write(3);
+    WorkRows.of(store.database, supportedContract).inScopes("'tenant-' || n % 5").write(500);
+    WorkRows.of(store.database, supportedContract).in(Store.SCOPE).priority(9).write(3);
 
     PollResult poll = poller.poll(dispatcher);
 
@@ -78,11 +80,11 @@ class PollTest {
   /** Includes a partition whose jobs have different due times. */
   @Test
   void poll_reportsNextDueTime() throws SQLException {
-    WorkRows.of(store.database, ours)
+    WorkRows.of(store.database, supportedContract)
         .inScopes("'later'")
         .due("now() + n * interval '1 hour'")
         .write(5);
-    WorkRows.of(store.database, ours)
+    WorkRows.of(store.database, supportedContract)
         .inScopes("'some'")
         .due("now() - interval '3 hours' + n * interval '2 hours'")
         .write(5);
@@ -95,8 +97,8 @@ class PollTest {
 
   @Test
   void unsupportedContract_isCheckedOnceAndSkipped() throws SQLException {
-    WorkRows.of(store.database, others).inScopes("'tenant-' || n").write(1_500);
-    WorkRows.of(store.database, ours).inScopes("'tenant-1'").write(1);
+    WorkRows.of(store.database, otherContract).inScopes("'tenant-' || n").write(1_500);
+    WorkRows.of(store.database, supportedContract).inScopes("'tenant-1'").write(1);
 
     for (int i = 0; i < 3; i++) {
       PollResult poll = poller.poll(dispatcher);
@@ -104,23 +106,25 @@ class PollTest {
       assertThat(poll.partitions()).hasSize(1);
       assertThat(contracts.find(poll.partitions().get(0).contractKey()))
           .extracting(ContractRow::name)
-          .isEqualTo(ours.name());
+          .isEqualTo(supportedContract.name());
     }
 
-    assertThat(checked).extracting(ContractRow::name).containsOnlyOnce(ours.name(), others.name());
+    assertThat(checked)
+        .extracting(ContractRow::name)
+        .containsOnlyOnce(supportedContract.name(), otherContract.name());
   }
 
   @Test
   void newContract_isFoundByNextPoll() throws SQLException {
     poller.poll(dispatcher);
-    WorkRows.of(store.database, ours).in(Store.SCOPE).write(1);
+    WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(1);
 
     assertThat(poller.poll(dispatcher).partitions()).hasSize(1);
   }
 
   @Test
   void moreThanAThousandPartitions_needTwoPolls() throws SQLException {
-    WorkRows.of(store.database, ours).inScopes("'tenant-' || n").write(1_200);
+    WorkRows.of(store.database, supportedContract).inScopes("'tenant-' || n").write(1_200);
 
     PollResult first = poller.poll(dispatcher);
     PollResult second = poller.poll(dispatcher);
@@ -135,7 +139,7 @@ class PollTest {
 
   @Test
   void jobOfOlderEpoch_isIgnored() throws SQLException {
-    WorkRows.of(store.database, ours).in(Store.SCOPE).write(1);
+    WorkRows.of(store.database, supportedContract).in(Store.SCOPE).write(1);
     store.rotateEpoch();
 
     assertThat(poller(store.identity()).poll(dispatcher).partitions()).isEmpty();

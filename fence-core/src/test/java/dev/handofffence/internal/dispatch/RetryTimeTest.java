@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Retry scheduling (protocol section 5). */
 class RetryTimeTest {
 
-  private static final RetryPolicy LONG =
+  private static final RetryPolicy EXPONENTIAL_BACKOFF =
       RetryPolicy.maxAttempts(1_000_000).backoff(Duration.ofMillis(7), Duration.ofDays(300));
-  private static final RetryPolicy MINUTE =
+  private static final RetryPolicy ONE_MINUTE_BACKOFF =
       RetryPolicy.maxAttempts(5).backoff(Duration.ofMinutes(1), Duration.ofMinutes(1));
 
   private static Store store;
@@ -59,7 +59,7 @@ class RetryTimeTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 10, 31, 32, 33, 40, 63, 64, 65, 1000, 999_999})
   void exponentialBackoff_followsPolicy(int attempt) throws SQLException {
-    UUID work = write(LONG);
+    UUID work = write(EXPONENTIAL_BACKOFF);
     store.change("dispatch", work, "attempt = " + (attempt - 1));
 
     assertThat(failOnce(work)).isEqualTo(NextState.READY);
@@ -86,7 +86,7 @@ class RetryTimeTest {
   @Test
   void schedule_skipsMissedEntries() throws SQLException {
     UUID work = insertWithRetrySchedule(0, 60, 120, 24 * 60 * 200);
-    enqueuedEarlier(work, "121 minutes");
+    backdateEnqueue(work, "121 minutes");
 
     failOnce(work);
 
@@ -107,7 +107,7 @@ class RetryTimeTest {
   @Test
   void exhaustedSchedule_failsJob() throws SQLException {
     UUID work = insertWithRetrySchedule(0, 60, 120);
-    enqueuedEarlier(work, "120 minutes 30 seconds");
+    backdateEnqueue(work, "120 minutes 30 seconds");
 
     assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
   }
@@ -134,21 +134,21 @@ class RetryTimeTest {
     "retry_until, 59 seconds, FAILED",
     "retry_until, 1 hour, READY",
   })
-  void retryAfterDeadline_isNotScheduled(String column, String left, NextState next)
+  void retryAfterDeadline_isNotScheduled(String column, String remaining, NextState next)
       throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
     Claim claim = worker.claim(work);
     store.change(
         "dispatch",
         work,
-        column + " = clock_timestamp() + interval '" + left + "', due_at = leased_at");
+        column + " = clock_timestamp() + interval '" + remaining + "', due_at = leased_at");
 
     assertThat(worker.finish(claim, Exit.RETRY)).isEqualTo(next);
   }
 
   @Test
   void job_isNotClaimedBeforeItIsDue() throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "due_at = clock_timestamp() + interval '1 hour'");
 
     assertThat(worker.claimPartitionOf(work)).isEmpty();
@@ -157,9 +157,9 @@ class RetryTimeTest {
   /** Another worker may be able to decode the job. */
   @ParameterizedTest
   @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
-  void undecodableJob_isRetriedWithBackoff(int before, int seconds) throws SQLException {
-    UUID work = write(MINUTE);
-    store.change("dispatch", work, "decode_failure_count = " + before);
+  void undecodableJob_isRetriedWithBackoff(int earlierFailures, int seconds) throws SQLException {
+    UUID work = write(ONE_MINUTE_BACKOFF);
+    store.change("dispatch", work, "decode_failure_count = " + earlierFailures);
 
     assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
 
@@ -169,9 +169,9 @@ class RetryTimeTest {
 
   @Test
   void tenConsecutiveDecodeFailures_suspendJob() throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
 
-    for (int time = 1; time < 10; time++) {
+    for (int i = 1; i < 10; i++) {
       assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
       store.makeDue(work);
     }
@@ -184,7 +184,7 @@ class RetryTimeTest {
   @ParameterizedTest
   @EnumSource(names = {"RETRY", "UNKNOWN", "CLAIM_RELEASED", "POSTPONED"})
   void otherOutcome_resetsDecodeFailureCount(Exit exit) throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "decode_failure_count = 9");
 
     worker.finish(worker.claim(work), exit);
@@ -194,9 +194,9 @@ class RetryTimeTest {
 
   @Test
   void postponedJob_isAlwaysDueAfterFiveSeconds() throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
 
-    for (int time = 0; time < 12; time++) {
+    for (int i = 0; i < 12; i++) {
       assertThat(worker.finish(worker.claim(work), Exit.POSTPONED)).isEqualTo(NextState.READY);
       assertThat(sinceOutcome(work)).isEqualTo(Duration.ofSeconds(5));
       store.makeDue(work);
@@ -207,7 +207,7 @@ class RetryTimeTest {
 
   @Test
   void releasedJob_keepsQueuePositionAndAttempt() throws SQLException {
-    UUID work = write(MINUTE);
+    UUID work = write(ONE_MINUTE_BACKOFF);
     String due = store.dispatch(work, "due_at");
 
     Claim claim = worker.claim(work);
@@ -228,7 +228,7 @@ class RetryTimeTest {
   }
 
   private static UUID insertWithRetrySchedule(long... minutes) {
-    WorkContract<String, String> definition = definition(MINUTE);
+    WorkContract<String, String> definition = definition(ONE_MINUTE_BACKOFF);
     UUID work = store.write(definition);
     String offsets =
         Arrays.stream(minutes)
@@ -244,7 +244,7 @@ class RetryTimeTest {
     return Store.definition(ProviderSafety.IDEMPOTENT, retry);
   }
 
-  private static void enqueuedEarlier(UUID work, String interval) {
+  private static void backdateEnqueue(UUID work, String interval) {
     store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
   }
 

@@ -106,7 +106,7 @@ class TransitionTest {
 
   @FunctionalInterface
   private interface OutcomeRecorder {
-    void of(SteppedWorker worker, Exit exit, List<Claim> claims) throws SQLException;
+    void record(SteppedWorker worker, Exit exit, List<Claim> claims) throws SQLException;
   }
 
   private static void check(Exit exit, OutcomeRecorder recorder) throws SQLException {
@@ -114,18 +114,18 @@ class TransitionTest {
     try (SteppedWorker worker = new SteppedWorker(store)) {
       for (ProviderSafety safety : ProviderSafety.values()) {
         Iterator<Claim> claimed = claimBatch(worker, safety, 16).iterator();
-        Case.all(exit, safety).forEach(given -> claims.put(given, claimed.next()));
+        Case.all(exit, safety).forEach(testCase -> claims.put(testCase, claimed.next()));
       }
       claims.forEach(
-          (given, claim) -> store.change("dispatch", claim.workId(), given.columnValues()));
-      recorder.of(worker, exit, List.copyOf(claims.values()));
+          (testCase, claim) -> store.change("dispatch", claim.workId(), testCase.columnValues()));
+      recorder.record(worker, exit, List.copyOf(claims.values()));
     }
 
     assertThat(claims)
         .allSatisfy(
-            (given, claim) ->
+            (testCase, claim) ->
                 assertThat(store.permits(claim.workId()) + " " + store.state(claim.workId()))
-                    .isEqualTo(line(given)));
+                    .isEqualTo(expectedStates(testCase)));
   }
 
   private static List<Claim> claimBatch(SteppedWorker worker, ProviderSafety safety, int jobs)
@@ -146,10 +146,10 @@ class TransitionTest {
       assertThat(worker.settleLost(claims)).doesNotContainNull();
       return;
     }
-    List<@Nullable NextState> ends =
+    List<@Nullable NextState> nextStates =
         worker.finish(claims.stream().map(claim -> SteppedWorker.outcome(claim, exit)).toList());
-    for (int i = 0; i < ends.size(); i++) {
-      if (ends.get(i) == null) {
+    for (int i = 0; i < nextStates.size(); i++) {
+      if (nextStates.get(i) == null) {
         worker.finishOne(claims.get(i), exit);
       }
     }
@@ -162,12 +162,12 @@ class TransitionTest {
     }
   }
 
-  private static String line(Case given) {
+  private static String expectedStates(Case testCase) {
     return TABLE
         .lines()
         .filter(Predicate.not(String::isBlank))
         .map(line -> line.split("->"))
-        .filter(line -> given.conditions().containsAll(List.of(line[0].trim().split(" +"))))
+        .filter(line -> testCase.conditions().containsAll(List.of(line[0].trim().split(" +"))))
         .findFirst()
         .map(line -> line[1].trim().replaceAll(" +", " "))
         .orElseThrow();

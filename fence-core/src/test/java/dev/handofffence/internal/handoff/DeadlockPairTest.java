@@ -122,12 +122,12 @@ class DeadlockPairTest extends HandoffFixture {
   private static int repeat(AtomicInteger rounds, CallerSession session, Round round)
       throws Exception {
     detectDeadlocksFirst(session);
-    int own = 0;
-    for (; rounds.getAndIncrement() < ROUNDS; own++) {
+    int completed = 0;
+    for (; rounds.getAndIncrement() < ROUNDS; completed++) {
       round.run(session);
       session.commit();
     }
-    return own;
+    return completed;
   }
 
   private boolean handOff(CallerSession session) throws Exception {

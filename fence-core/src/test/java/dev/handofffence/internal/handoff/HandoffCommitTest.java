@@ -82,13 +82,13 @@ class HandoffCommitTest {
   private static void assertTwoRoundTrips(String option) throws SQLException {
     long connectRoundTrips = roundTrips(() -> proxied(option).getConnection().close());
 
-    long all =
+    long total =
         roundTrips(
             () ->
                 assertThat(attempt(tx -> Application.record(tx, option), option).exit())
                     .isEqualTo(WorkExit.succeeded("sent")));
 
-    assertThat(all - connectRoundTrips).isEqualTo(ROUND_TRIPS);
+    assertThat(total - connectRoundTrips).isEqualTo(ROUND_TRIPS);
     assertThat(application.tables.isRecorded(option)).isTrue();
     assertThat(application.sent).hasSize(1);
   }
@@ -100,9 +100,9 @@ class HandoffCommitTest {
   /** Five statements before the callback and two after it, plus BEGIN and COMMIT. */
   @Test
   void handoff_executesNineStatements() throws SQLException {
-    long connectRoundTrips = proxy.count(() -> proxied().getConnection().close()).executes();
+    long connectStatements = proxy.count(() -> proxied().getConnection().close()).executes();
 
-    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectRoundTrips).isEqualTo(9);
+    assertThat(proxy.count(() -> attempt(tx -> true)).executes() - connectStatements).isEqualTo(9);
   }
 
   @Test

@@ -49,8 +49,8 @@ class AutocommitConnectionTest {
       pool.setPassword(DurableDatabase.PASSWORD);
       pool.setMaximumPoolSize(1);
       pool.setConnectionTimeout(250);
-      try (Connection claimed = pool.getConnection()) {
-        assertThat(claimed.isClosed()).isFalse();
+      try (Connection borrowed = pool.getConnection()) {
+        assertThat(borrowed.isClosed()).isFalse();
         assertThatThrownBy(() -> AutocommitConnection.with(pool, "Testing", c -> true))
             .isInstanceOf(FenceException.class)
             .hasMessageContaining("timed out waiting for a connection");

@@ -26,14 +26,15 @@ class ConnectionModesTest {
         "prepareThreshold=-1"
       })
   void unsupportedOption_isNamedInError(String options) {
-    String named = options.split(" ", -1)[0];
-    try (StoreConnection host = new StoreConnection(database.runtimeWith(options.split(" ", -1)))) {
-      assertThatThrownBy(() -> host.inOneRoundTrip(connection -> connection))
+    String firstOption = options.split(" ", -1)[0];
+    try (StoreConnection storeConnection =
+        new StoreConnection(database.runtimeWith(options.split(" ", -1)))) {
+      assertThatThrownBy(() -> storeConnection.inOneRoundTrip(connection -> connection))
           .isInstanceOfSatisfying(
               UnusableStoreException.class,
               e -> {
                 assertThat(e.problem().code()).isEqualTo("DUR101");
-                assertThat(e.detail().orElseThrow()).contains(named);
+                assertThat(e.detail().orElseThrow()).contains(firstOption);
               });
     }
     assertThatThrownBy(
@@ -44,6 +45,6 @@ class ConnectionModesTest {
                     connection -> connection))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR101")
-        .hasMessageContaining(named);
+        .hasMessageContaining(firstOption);
   }
 }

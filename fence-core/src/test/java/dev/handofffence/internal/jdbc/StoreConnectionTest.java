@@ -18,13 +18,13 @@ class StoreConnectionTest {
   void deadIdleConnection_isReplacedBeforeUse() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
-      int first = session(connection);
+      int first = backendPid(connection);
       database.execute("SELECT pg_terminate_backend(" + first + ", 300000)");
       now.addAndGet(TimeUnit.MINUTES.toNanos(2));
 
       connection.open();
 
-      assertThat(session(connection)).isNotEqualTo(first);
+      assertThat(backendPid(connection)).isNotEqualTo(first);
     }
   }
 
@@ -32,16 +32,16 @@ class StoreConnectionTest {
   void liveIdleConnection_isKept() throws SQLException {
     try (DurableDatabase database = DurableDatabase.create();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
-      int first = session(connection);
+      int first = backendPid(connection);
       now.addAndGet(TimeUnit.MINUTES.toNanos(2));
 
       connection.open();
 
-      assertThat(session(connection)).isEqualTo(first);
+      assertThat(backendPid(connection)).isEqualTo(first);
     }
   }
 
-  private static int session(StoreConnection connection) throws SQLException {
+  private static int backendPid(StoreConnection connection) throws SQLException {
     return connection.inOneRoundTrip(
         c -> {
           try (var statement = c.createStatement();

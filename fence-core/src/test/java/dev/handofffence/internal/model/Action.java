@@ -59,150 +59,152 @@ enum Action {
   }
 
   /** Returns whether the action can be attempted in this state. */
-  boolean isPossible(Tables t) {
-    boolean isClaimed = t.dispatch == Dispatch.LEASED && !t.isOfOlderEpoch();
+  boolean isPossible(Tables tables) {
+    boolean isClaimed = tables.dispatch == Dispatch.LEASED && !tables.isOfOlderEpoch();
     return switch (this) {
-      case HAND_OFF -> t.lastPermit() > 0;
-      case REPORT_LATE -> t.lastPermit() > 0 && !isClaimed;
-      case LEASE_EXPIRES -> t.dispatch == Dispatch.LEASED && !t.leaseExpired;
-      case DEADLINE_PASSES -> !t.isFinished() && !t.deadlinePassed;
-      case ROTATE_EPOCH -> !t.isOfOlderEpoch();
-      case DISABLE_SCOPE -> !t.scopeDisabled;
-      case COMPLETE -> !t.hasSucceeded() && !t.confirmed;
-      case SUCCEED_LATE, PENDING_LATE -> t.unreported > 0;
-      case REVERSE -> t.hasSucceeded() && !t.conflict;
-      case START_TIME_ARRIVES -> t.isScheduled();
+      case HAND_OFF -> tables.lastPermit() > 0;
+      case REPORT_LATE -> tables.lastPermit() > 0 && !isClaimed;
+      case LEASE_EXPIRES -> tables.dispatch == Dispatch.LEASED && !tables.leaseExpired;
+      case DEADLINE_PASSES -> !tables.isFinished() && !tables.deadlinePassed;
+      case ROTATE_EPOCH -> !tables.isOfOlderEpoch();
+      case DISABLE_SCOPE -> !tables.scopeDisabled;
+      case COMPLETE -> !tables.hasSucceeded() && !tables.confirmed;
+      case SUCCEED_LATE, PENDING_LATE -> tables.unreported > 0;
+      case REVERSE -> tables.hasSucceeded() && !tables.conflict;
+      case START_TIME_ARRIVES -> tables.isScheduled();
       default -> exit == null || isClaimed;
     };
   }
 
   /** Applies the action and returns its result. */
-  String on(Tables t, Transitions transitions) {
+  String applyTo(Tables tables, Transitions transitions) {
     if (exit != null) {
-      transitions.end(t, exit);
-      return t.reason == Tables.Reason.AWAITING_OUTCOME ? "pending" : state(t);
+      transitions.end(tables, exit);
+      return tables.reason == Tables.Reason.AWAITING_OUTCOME ? "pending" : state(tables);
     }
     switch (this) {
       case CLAIM -> {
-        if (!transitions.mayClaim(t, t.epoch)) {
+        if (!transitions.mayClaim(tables, tables.epoch)) {
           return NOTHING;
         }
-        transitions.claim(t);
-        return "claim %d, attempt %d".formatted(t.generation, t.attempt);
+        transitions.claim(tables);
+        return "claim %d, attempt %d".formatted(tables.generation, tables.attempt);
       }
       case HAND_OFF -> {
-        String result = handOff(t, transitions);
+        String result = handOff(tables, transitions);
         if (result.equals(PREPARED)) {
-          t.ledger |= 1 << t.generation;
+          tables.ledger |= 1 << tables.generation;
         }
         return result;
       }
       case REPORT_LATE -> {
-        transitions.reportLate(t, t.lastPermit(), Exit.RETRY);
-        t.unreported = 0;
+        transitions.reportLate(tables, tables.lastPermit(), Exit.RETRY);
+        tables.unreported = 0;
         return "late";
       }
       case SUCCEED_LATE, PENDING_LATE -> {
         transitions.reportLate(
-            t, t.unreported, this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
-        t.unreported = 0;
+            tables, tables.unreported, this == SUCCEED_LATE ? Exit.SUCCEEDED : Exit.PENDING);
+        tables.unreported = 0;
         return "late";
       }
       case COMPLETE -> {
-        transitions.complete(t);
-        if (t.isFailedOrCanceled()) {
+        transitions.complete(tables);
+        if (tables.isFailedOrCanceled()) {
           return "conflict";
         }
-        return t.isFinished() ? "completed" : "recorded";
+        return tables.isFinished() ? "completed" : "recorded";
       }
       case REVERSE -> {
-        t.conflict = true;
+        tables.conflict = true;
         return "conflict";
       }
-      case START_TIME_ARRIVES -> t.beforeStartTime = false;
+      case START_TIME_ARRIVES -> tables.beforeStartTime = false;
       case RECOVER_OVERDUE -> {
-        if (!transitions.isOverdue(t)) {
+        if (!transitions.isOverdue(tables)) {
           return NOTHING;
         }
-        if (t.dispatch == Dispatch.LEASED) {
-          t.unreported = t.generation;
+        if (tables.dispatch == Dispatch.LEASED) {
+          tables.unreported = tables.generation;
         }
-        transitions.settleOverdue(t);
-        return state(t);
+        transitions.settleOverdue(tables);
+        return state(tables);
       }
       case RELEASE_SCOPE -> {
-        if (t.isFinished() || !t.isOfOlderEpoch()) {
+        if (tables.isFinished() || !tables.isOfOlderEpoch()) {
           return "0";
-        } else if (t.scopeDisabled) {
+        } else if (tables.scopeDisabled) {
           return REFUSED;
         }
-        transitions.release(t, false);
+        transitions.release(tables, false);
         return "1";
       }
       case DISABLE_SCOPE -> {
-        boolean isSuspended = t.dispatch == Dispatch.READY || t.dispatch == Dispatch.LEASED;
-        transitions.disableScope(t);
-        return isSuspended && !t.confirmed ? "1" : "0";
+        boolean isSuspended =
+            tables.dispatch == Dispatch.READY || tables.dispatch == Dispatch.LEASED;
+        transitions.disableScope(tables);
+        return isSuspended && !tables.confirmed ? "1" : "0";
       }
-      case ROTATE_EPOCH -> t.epoch++;
-      case LEASE_EXPIRES -> t.leaseExpired = true;
+      case ROTATE_EPOCH -> tables.epoch++;
+      case LEASE_EXPIRES -> tables.leaseExpired = true;
       case DEADLINE_PASSES -> {
-        t.deadlinePassed = true;
-        t.leaseExpired = t.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
+        tables.deadlinePassed = true;
+        tables.leaseExpired =
+            tables.dispatch == Dispatch.LEASED; // a lease never outlives the deadline
       }
       default -> {
-        return decide(t, transitions);
+        return runCommand(tables, transitions);
       }
     }
     return "";
   }
 
   /** Returns the refusal that comes first (section 6 of the protocol). */
-  private static String handOff(Tables t, Transitions transitions) {
-    if (t.scopeDisabled) {
+  private static String handOff(Tables tables, Transitions transitions) {
+    if (tables.scopeDisabled) {
       return "scope_disabled";
-    } else if (t.isFinished()) {
+    } else if (tables.isFinished()) {
       return "work_terminal";
-    } else if (t.dispatch != Dispatch.LEASED || t.isOfOlderEpoch()) {
+    } else if (tables.dispatch != Dispatch.LEASED || tables.isOfOlderEpoch()) {
       return "claim_lost";
-    } else if (transitions.refusesHandoff(t)) {
+    } else if (transitions.refusesHandoff(tables)) {
       return "effect_confirmed";
-    } else if (t.cancelRequested) {
+    } else if (tables.cancelRequested) {
       return "cancellation_requested";
-    } else if (t.leaseExpired) {
+    } else if (tables.leaseExpired) {
       return "lease_expired";
     }
-    return t.deadlinePassed ? "deadline_passed" : PREPARED;
+    return tables.deadlinePassed ? "deadline_passed" : PREPARED;
   }
 
-  private String decide(Tables t, Transitions transitions) {
+  private String runCommand(Tables tables, Transitions transitions) {
     boolean isAllowed =
         switch (this) {
-          case CANCEL -> transitions.mayCancel(t);
-          case RESCHEDULE -> transitions.mayReschedule(t);
-          case RESOLVE_APPLIED, RESOLVE_NOT_APPLIED -> transitions.mayResolve(t);
-          case OPERATOR_RETRY -> transitions.mayRetry(t);
-          default -> transitions.mayRelease(t);
+          case CANCEL -> transitions.mayCancel(tables);
+          case RESCHEDULE -> transitions.mayReschedule(tables);
+          case RESOLVE_APPLIED, RESOLVE_NOT_APPLIED -> transitions.mayResolve(tables);
+          case OPERATOR_RETRY -> transitions.mayRetry(tables);
+          default -> transitions.mayRelease(tables);
         };
     if (!isAllowed) {
       return REFUSED;
     }
     switch (this) {
-      case CANCEL -> transitions.cancel(t);
-      case RESCHEDULE -> transitions.reschedule(t);
-      case RESOLVE_APPLIED -> transitions.resolveApplied(t);
-      case RESOLVE_NOT_APPLIED -> transitions.resolveNotApplied(t);
-      case OPERATOR_RETRY -> transitions.retry(t);
-      default -> transitions.release(t, true);
+      case CANCEL -> transitions.cancel(tables);
+      case RESCHEDULE -> transitions.reschedule(tables);
+      case RESOLVE_APPLIED -> transitions.resolveApplied(tables);
+      case RESOLVE_NOT_APPLIED -> transitions.resolveNotApplied(tables);
+      case OPERATOR_RETRY -> transitions.retry(tables);
+      default -> transitions.release(tables, true);
     }
-    return state(t);
+    return state(tables);
   }
 
-  private static String state(Tables t) {
-    if (t.hasSucceeded()) {
+  private static String state(Tables tables) {
+    if (tables.hasSucceeded()) {
       return "succeeded";
     }
-    Enum<?> state = t.isFinished() ? t.work : t.dispatch;
+    Enum<?> state = tables.isFinished() ? tables.work : tables.dispatch;
     return state.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -44,7 +44,7 @@ final class Actor {
 
   private static final Step[] STEPS = Step.values();
   private static final Exit[] EXITS = Exit.values();
-  private static final Finding[] EVIDENCE = Finding.values();
+  private static final Finding[] FINDINGS = Finding.values();
   private static final Transaction[] TRANSACTIONS = Transaction.values();
 
   Step step = Step.IDLE;
@@ -89,10 +89,10 @@ final class Actor {
   }
 
   /** Packs only whether the observed revision is current, which reduces the state space. */
-  void visitOperator(Bits bits, int current) {
+  void visitOperator(Bits bits, int currentRevision) {
     visit(bits);
-    evidence = bits.constant(evidence, EVIDENCE, 2);
-    revision = bits.flag(revision == current) ? current : -1;
+    evidence = bits.constant(evidence, FINDINGS, 2);
+    revision = bits.flag(revision == currentRevision) ? currentRevision : -1;
   }
 
   private void visit(Bits bits) {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 final class Bits {
 
   private long word;
-  private boolean packs;
-  private int at;
+  private boolean packing;
+  private int position;
 
   Bits pack() {
     return begin(0, true);
@@ -18,10 +18,10 @@ final class Bits {
     return begin(packed, false);
   }
 
-  private Bits begin(long from, boolean toPack) {
-    word = from;
-    packs = toPack;
-    at = 0;
+  private Bits begin(long initialWord, boolean forPacking) {
+    word = initialWord;
+    packing = forPacking;
+    position = 0;
     return this;
   }
 
@@ -31,12 +31,12 @@ final class Bits {
 
   /** Returns the argument when packing and the stored value when unpacking. */
   int number(int value, int bits) {
-    int shift = at;
-    at += bits;
-    if (!packs) {
+    int shift = position;
+    position += bits;
+    if (!packing) {
       return (int) (word >>> shift) & ((1 << bits) - 1);
     }
-    if (value >>> bits != 0 || at > Long.SIZE) {
+    if (value >>> bits != 0 || position > Long.SIZE) {
       throw new IllegalStateException(value + " does not fit into " + bits + " bits");
     }
     word |= (long) value << shift;
@@ -47,12 +47,12 @@ final class Bits {
     return number(value ? 1 : 0, 1) == 1;
   }
 
-  <E extends Enum<E>> E constant(E value, E[] all, int bits) {
-    return all[number(value.ordinal(), bits)];
+  <E extends Enum<E>> E constant(E value, E[] constants, int bits) {
+    return constants[number(value.ordinal(), bits)];
   }
 
-  <E extends Enum<E>> @Nullable E optional(@Nullable E value, E[] all, int bits) {
+  <E extends Enum<E>> @Nullable E optional(@Nullable E value, E[] constants, int bits) {
     int packed = number(value == null ? 0 : value.ordinal() + 1, bits);
-    return packed == 0 ? null : all[packed - 1];
+    return packed == 0 ? null : constants[packed - 1];
   }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ConformanceTest {
 
   private static final int STEPS = Integer.getInteger("model.steps", 3);
-  private static final int LONG = Integer.getInteger("model.long", 100);
+  private static final int LONG_HISTORY_STEPS = Integer.getInteger("model.long", 100);
   private static final long SEED = Long.getLong("model.seed", System.nanoTime());
 
   /** A modeled job and a real job with the same history. */
@@ -81,7 +81,7 @@ class ConformanceTest {
         Pair from = pairs.remove();
         for (Action action : possible(from.tables).stream().filter(actions::contains).toList()) {
           Pair to =
-              new Pair(from.tables.copy(), library.copy(from.work), with(from.history, action));
+              new Pair(from.tables.copy(), library.copy(from.work), append(from.history, action));
           perform(action, to, library, transitions);
           if (to.history.size() < steps && reached.add(to.tables.stateKey())) {
             pairs.add(to);
@@ -99,10 +99,10 @@ class ConformanceTest {
     Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
     try (Library library = new Library(contract)) {
       Pair pair = enqueue(library, transitions);
-      for (int i = 0; i < LONG; i++) {
+      for (int i = 0; i < LONG_HISTORY_STEPS; i++) {
         List<Action> actions = possible(pair.tables);
         Action action = actions.get(random.nextInt(actions.size()));
-        pair = new Pair(pair.tables, pair.work, with(pair.history, action));
+        pair = new Pair(pair.tables, pair.work, append(pair.history, action));
         try {
           perform(action, pair, library, transitions);
         } catch (AssertionError e) {
@@ -127,7 +127,7 @@ class ConformanceTest {
         .toList();
   }
 
-  private static List<Action> with(List<Action> history, Action action) {
+  private static List<Action> append(List<Action> history, Action action) {
     List<Action> longer = new ArrayList<>(history);
     longer.add(action);
     return longer;
@@ -136,9 +136,9 @@ class ConformanceTest {
   private static void perform(Action action, Pair pair, Library library, Transitions transitions)
       throws Exception {
     String before = pair.tables.toString();
-    String answer = library.perform(action, pair.work, pair.tables.copy());
-    String expected = action.on(pair.tables, transitions);
-    assertThat(answer + ": " + library.read(pair.work))
+    String actual = library.perform(action, pair.work, pair.tables.copy());
+    String expected = action.applyTo(pair.tables, transitions);
+    assertThat(actual + ": " + library.read(pair.work))
         .as("after %s, from %s", pair.history, before)
         .isEqualTo(expected + ": " + pair.tables);
   }

@@ -16,11 +16,11 @@ record Contract(Safety safety, int attempts) {
     final boolean repeats;
 
     /** The reason with which an ambiguous job is suspended. */
-    final Reason suspends;
+    final Reason suspendReason;
 
-    Safety(boolean repeats, Reason suspends) {
+    Safety(boolean repeats, Reason suspendReason) {
       this.repeats = repeats;
-      this.suspends = suspends;
+      this.suspendReason = suspendReason;
     }
   }
 

@@ -42,9 +42,9 @@ class FlowControlTest {
   private record Cluster(List<Integer> workers, int leases, boolean paused) {
 
     Cluster step(int worker, int step, int newLeases) {
-      List<Integer> moved = new ArrayList<>(workers);
-      moved.set(worker, step);
-      return new Cluster(moved, leases + newLeases, paused);
+      List<Integer> updated = new ArrayList<>(workers);
+      updated.set(worker, step);
+      return new Cluster(updated, leases + newLeases, paused);
     }
   }
 
@@ -76,36 +76,37 @@ class FlowControlTest {
     Set<Cluster> seen = new HashSet<>();
     pending.add(new Cluster(List.of(0, 0, 0), 0, false));
     while (!pending.isEmpty() && !violated) {
-      Cluster now = pending.remove();
-      if (seen.add(now)) {
-        pending.add(new Cluster(now.workers, Math.max(0, now.leases - 1), now.paused));
-        if (!isHeld(now, Safeguard.CLAIM_LOCK, Step.LOCK_CLAIMS)) {
-          pending.add(new Cluster(now.workers, now.leases, !now.paused));
+      Cluster cluster = pending.remove();
+      if (seen.add(cluster)) {
+        pending.add(new Cluster(cluster.workers, Math.max(0, cluster.leases - 1), cluster.paused));
+        if (!isHeld(cluster, Safeguard.CLAIM_LOCK, Step.LOCK_CLAIMS)) {
+          pending.add(new Cluster(cluster.workers, cluster.leases, !cluster.paused));
         }
-        IntStream.range(0, 3).forEach(worker -> advance(now, worker));
+        IntStream.range(0, 3).forEach(worker -> advance(cluster, worker));
       }
     }
   }
 
-  private void advance(Cluster now, int worker) {
-    pending.add(now.step(worker, 0, 0)); // crashes or is refused
-    int next = now.workers.get(worker) + 1;
+  private void advance(Cluster cluster, int worker) {
+    pending.add(cluster.step(worker, 0, 0)); // crashes or is refused
+    int next = cluster.workers.get(worker) + 1;
     boolean proceeds =
         switch (steps.get(next)) {
-          case READ_PAUSE -> !now.paused;
-          case LOCK_PROVIDER -> !isHeld(now, Safeguard.PROVIDER_LOCK, Step.LOCK_PROVIDER);
-          case COUNT_LEASES -> now.leases == 0;
+          case READ_PAUSE -> !cluster.paused;
+          case LOCK_PROVIDER -> !isHeld(cluster, Safeguard.PROVIDER_LOCK, Step.LOCK_PROVIDER);
+          case COUNT_LEASES -> cluster.leases == 0;
           default -> true;
         };
     if (steps.get(next) == Step.COMMIT) {
-      violated |= now.paused || now.leases > 0;
-      pending.add(now.step(worker, 0, 1));
+      violated |= cluster.paused || cluster.leases > 0;
+      pending.add(cluster.step(worker, 0, 1));
     } else if (proceeds) {
-      pending.add(now.step(worker, next, 0));
+      pending.add(cluster.step(worker, next, 0));
     }
   }
 
-  private boolean isHeld(Cluster now, Safeguard lock, Step acquiredBy) {
-    return safeguards.contains(lock) && Collections.max(now.workers) >= steps.indexOf(acquiredBy);
+  private boolean isHeld(Cluster cluster, Safeguard lock, Step acquiredBy) {
+    return safeguards.contains(lock)
+        && Collections.max(cluster.workers) >= steps.indexOf(acquiredBy);
   }
 }

@@ -31,34 +31,34 @@ enum Invariant {
   NO_DEADLOCK("two transactions can wait for each other"),
   JOB_CAN_FINISH("the job can never finish");
 
-  final String violated;
+  final String description;
 
-  Invariant(String violated) {
-    this.violated = violated;
+  Invariant(String description) {
+    this.description = description;
   }
 
   /** Returns the invariant that the state violates, or null. */
-  static @Nullable Invariant violatedIn(State s) {
-    Tables now = s.now;
-    boolean lostRetry = s.isRestored && s.wasRetried;
+  static @Nullable Invariant violatedIn(State state) {
+    Tables now = state.now;
+    boolean lostRetry = state.isRestored && state.wasRetried;
     boolean isReportedUnknown = lostRetry && (now.isOfOlderEpoch() || now.markedByFailover);
-    if (now.isFailedOrCanceled() && s.effects > 0 && !isReportedUnknown && !s.hasMistake) {
+    if (now.isFailedOrCanceled() && state.effects > 0 && !isReportedUnknown && !state.hasMistake) {
       return FAILED_OR_CANCELED_HAS_NO_EFFECT;
     }
-    if (now.isFailedOrCanceled() && s.hasEvidence && !now.conflict) {
+    if (now.isFailedOrCanceled() && state.hasEvidence && !now.conflict) {
       return CONTRADICTION_IS_REPORTED;
     }
-    if (now.conflict && !s.hasMistake && !lostRetry) {
+    if (now.conflict && !state.hasMistake && !lostRetry) {
       return CONFLICT_IS_REAL;
     }
-    if (!keepsEvidence(s)) {
+    if (!keepsEvidence(state)) {
       return EVIDENCE_IS_KEPT;
     }
 
-    if (now.work == Work.FAILED && !s.hasStarted && !now.deadlinePassed) {
+    if (now.work == Work.FAILED && !state.hasStarted && !now.deadlinePassed) {
       return ATTEMPTED_BEFORE_FAILING;
     }
-    if (now.hasSucceeded() && (s.effects == 0 || applied(now) != 1)) {
+    if (now.hasSucceeded() && (state.effects == 0 || applied(now) != 1)) {
       return SUCCEEDED_WITH_EFFECT;
     }
     if (now.scopeDisabled
@@ -67,24 +67,24 @@ enum Invariant {
       return DISABLED_DOES_NOT_RUN;
     }
     boolean acknowledgmentsHold =
-        (!s.ackedEnqueue || now.work != Work.ABSENT)
-            && (!s.ackedOutcome || now.isFinished())
-            && (!s.ackedDisable || now.scopeDisabled)
-            && (!s.ackedRotation || now.epoch > 0);
+        (!state.ackedEnqueue || now.work != Work.ABSENT)
+            && (!state.ackedOutcome || now.isFinished())
+            && (!state.ackedDisable || now.scopeDisabled)
+            && (!state.ackedRotation || now.epoch > 0);
     return acknowledgmentsHold ? null : ACKNOWLEDGED_IS_DURABLE;
   }
 
-  private static boolean keepsEvidence(State s) {
-    return !s.hasEvidence
-        || s.now.isFinished()
-        || (s.reportedSuccesses == 0
-            ? s.now.ambiguous
-            : s.now.confirmed && s.now.dispatch == Dispatch.LEASED);
+  private static boolean keepsEvidence(State state) {
+    return !state.hasEvidence
+        || state.now.isFinished()
+        || (state.reportedSuccesses == 0
+            ? state.now.ambiguous
+            : state.now.confirmed && state.now.dispatch == Dispatch.LEASED);
   }
 
-  private static int applied(Tables t) {
+  private static int applied(Tables tables) {
     int applied = 0;
-    for (Permit permit : t.permits) {
+    for (Permit permit : tables.permits) {
       applied += permit == Permit.APPLIED ? 1 : 0;
     }
     return applied;

@@ -55,18 +55,18 @@ final class Library implements AutoCloseable {
   private static final Instant FAR_FUTURE = Instant.parse("2200-01-01T00:00:00Z");
 
   /** Long enough that only an explicit action expires a lease or deadline. */
-  private static final Duration LONG = Duration.ofHours(1);
+  private static final Duration LEASE_DURATION = Duration.ofHours(1);
 
   private final UUID owner = UUID.randomUUID();
   private final Store store = new Store();
   private final WorkContract<String, String> definition;
   private final Connection runtime;
-  private final SingleConnectionDataSource operators;
+  private final SingleConnectionDataSource operatorDataSource;
   private final Leases leases;
   private final LostLeases lostLeases;
   private final WorkOperator operator;
-  private int scopes;
-  private int reports;
+  private int scopeCount;
+  private int outcomeCount;
 
   Library(Contract contract) throws SQLException {
     store.rotateEpoch(); // creates an older epoch
@@ -75,13 +75,14 @@ final class Library implements AutoCloseable {
         Store.definition(
                 ProviderSafety.valueOf(contract.safety().name()),
                 RetryPolicy.maxAttempts(contract.attempts()))
-            .timeout(LONG.multipliedBy(2))
-            .leaseDuration(LONG);
+            .timeout(LEASE_DURATION.multipliedBy(2))
+            .leaseDuration(LEASE_DURATION);
     runtime = store.database.runtime().getConnection();
-    operators = new SingleConnectionDataSource(store.database.operator().getConnection(), true);
+    operatorDataSource =
+        new SingleConnectionDataSource(store.database.operator().getConnection(), true);
     leases = new Leases(identity, owner);
     lostLeases = new LostLeases(identity);
-    operator = WorkOperator.of(operators);
+    operator = WorkOperator.of(operatorDataSource);
   }
 
   Job enqueue() {
@@ -91,7 +92,7 @@ final class Library implements AutoCloseable {
   }
 
   private String newScope() {
-    return "history-" + scopes++;
+    return "history-" + scopeCount++;
   }
 
   /** Returns a job with the same rows in another scope. */
@@ -136,27 +137,27 @@ final class Library implements AutoCloseable {
   /**
    * Performs the action and returns its result.
    *
-   * @param t the model's state before the action
+   * @param tables the model's state before the action
    */
-  String perform(Action action, Job work, Tables t) throws Exception {
+  String perform(Action action, Job work, Tables tables) throws Exception {
     if (action.exit != null) {
-      return end(report(work, t.generation, action.exit));
+      return recordOutcome(outcome(work, tables.generation, action.exit));
     }
     switch (action) {
       case CLAIM -> {
         return claim(work);
       }
       case HAND_OFF -> {
-        return handOff(claim(work, t.lastPermit()));
+        return handOff(claim(work, tables.lastPermit()));
       }
       case REPORT_LATE -> {
-        return reportLate(work, t.lastPermit(), Exit.RETRY);
+        return reportLate(work, tables.lastPermit(), Exit.RETRY);
       }
       case SUCCEED_LATE -> {
-        return reportLate(work, t.unreported, Exit.SUCCEEDED);
+        return reportLate(work, tables.unreported, Exit.SUCCEEDED);
       }
       case PENDING_LATE -> {
-        return reportLate(work, t.unreported, Exit.PENDING);
+        return reportLate(work, tables.unreported, Exit.PENDING);
       }
       case COMPLETE -> {
         return complete(work, "webhook", Evidence.applied("a receipt"));
@@ -170,7 +171,7 @@ final class Library implements AutoCloseable {
         return "";
       }
       case RECOVER_OVERDUE -> {
-        LostLease lease = new LostLease(work.scopeKey(), work.id, t.generation);
+        LostLease lease = new LostLease(work.scopeKey(), work.id, tables.generation);
         return text(lostLeases.settle(runtime, List.of(lease)).get(0));
       }
       case RELEASE_SCOPE -> {
@@ -187,10 +188,10 @@ final class Library implements AutoCloseable {
       case DEADLINE_PASSES -> store.passDeadline(work.id);
       case LEASE_EXPIRES -> {}
       default -> {
-        return describeResult(runCommand(action, work, t), read(work).split(" ", 2)[0]);
+        return describeResult(runCommand(action, work, tables), read(work).split(" ", 2)[0]);
       }
     }
-    if (t.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
+    if (tables.dispatch == Dispatch.LEASED && action != Action.ROTATE_EPOCH) {
       store.expireLease(work.id);
     }
     return "";
@@ -199,7 +200,7 @@ final class Library implements AutoCloseable {
   private String reportLate(Job work, int generation, Exit exit) throws SQLException {
     return text(
         OutcomeRecorder.finish(
-            leases, runtime, report(work, generation, exit), UUID.randomUUID(), TIMEOUT));
+            leases, runtime, outcome(work, generation, exit), UUID.randomUUID(), TIMEOUT));
   }
 
   private String complete(Job work, String reference, Evidence<String> evidence) {
@@ -265,7 +266,7 @@ final class Library implements AutoCloseable {
     }
   }
 
-  private AttemptOutcome report(Job work, int generation, Exit exit) {
+  private AttemptOutcome outcome(Job work, int generation, Exit exit) {
     Claim claim = claim(work, generation);
     if (exit == Exit.PENDING) {
       return Outcomes.pending(claim);
@@ -275,29 +276,30 @@ final class Library implements AutoCloseable {
         : Outcomes.of(
             claim,
             dev.handofffence.internal.dispatch.Exit.valueOf(exit.name()),
-            "report-" + reports++);
+            "report-" + outcomeCount++);
   }
 
   /** Records the outcome, individually if the batch skips it. */
-  private String end(AttemptOutcome report) throws SQLException {
-    NextState next = leases.finish(runtime, List.of(report), List.of(), List.of()).get(0);
+  private String recordOutcome(AttemptOutcome outcome) throws SQLException {
+    NextState next = leases.finish(runtime, List.of(outcome), List.of(), List.of()).get(0);
     return text(
         next == null
-            ? OutcomeRecorder.finish(leases, runtime, report, UUID.randomUUID(), TIMEOUT)
+            ? OutcomeRecorder.finish(leases, runtime, outcome, UUID.randomUUID(), TIMEOUT)
             : next);
   }
 
-  private CommandResult runCommand(Action action, Job work, Tables t) {
-    WorkFilter only = jobFilter(work.scope, work.id);
-    WorkFilter onRevision = only.withRevision(t.revision);
+  private CommandResult runCommand(Action action, Job work, Tables tables) {
+    WorkFilter filter = jobFilter(work.scope, work.id);
+    WorkFilter revisionFilter = filter.withRevision(tables.revision);
     return switch (action) {
       case RESCHEDULE ->
-          operator.reschedule(onRevision, Instant.now().plus(Duration.ofHours(12)), TICKET);
-      case CANCEL -> operator.cancel(only, TICKET);
-      case OPERATOR_RETRY -> operator.retry(onRevision, TICKET);
-      case RELEASE -> operator.releaseAfterRestore(onRevision, TICKET);
-      case RESOLVE_APPLIED -> operator.resolve(onRevision, Evidence.applied("a receipt"), TICKET);
-      case RESOLVE_NOT_APPLIED -> operator.resolve(onRevision, Evidence.notApplied(), TICKET);
+          operator.reschedule(revisionFilter, Instant.now().plus(Duration.ofHours(12)), TICKET);
+      case CANCEL -> operator.cancel(filter, TICKET);
+      case OPERATOR_RETRY -> operator.retry(revisionFilter, TICKET);
+      case RELEASE -> operator.releaseAfterRestore(revisionFilter, TICKET);
+      case RESOLVE_APPLIED ->
+          operator.resolve(revisionFilter, Evidence.applied("a receipt"), TICKET);
+      case RESOLVE_NOT_APPLIED -> operator.resolve(revisionFilter, Evidence.notApplied(), TICKET);
       default -> throw new IllegalArgumentException(action.name());
     };
   }
@@ -306,8 +308,8 @@ final class Library implements AutoCloseable {
     return WorkFilter.all().withScope(work.scope);
   }
 
-  private static String describeResult(CommandResult commandResult, String done) {
-    return commandResult.refused().isEmpty() ? done : Action.REFUSED;
+  private static String describeResult(CommandResult commandResult, String successText) {
+    return commandResult.refused().isEmpty() ? successText : Action.REFUSED;
   }
 
   private static String text(@Nullable NextState next) {
@@ -317,7 +319,7 @@ final class Library implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     runtime.close();
-    operators.destroy();
+    operatorDataSource.destroy();
     store.close();
   }
 }

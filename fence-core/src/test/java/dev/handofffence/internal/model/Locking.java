@@ -20,28 +20,28 @@ final class Locking {
   private final Map<Transaction, Set<Transaction>> deadlocks = new EnumMap<>(Transaction.class);
 
   /** The transactions that each actor could begin now. */
-  private final List<Set<Transaction>> begins =
+  private final List<Set<Transaction>> candidates =
       Stream.<Set<Transaction>>generate(() -> EnumSet.noneOf(Transaction.class))
           .limit(State.ACTORS)
           .toList();
 
   Locking(Set<Rule> rules) {
     this.rules = rules;
-    for (Transaction t : Transaction.values()) {
-      if (waits(locks(t), heldByHandoff())) {
-        waitsForHandoff.add(t);
+    for (Transaction transaction : Transaction.values()) {
+      if (conflicts(locks(transaction), heldByHandoff())) {
+        waitsForHandoff.add(transaction);
       }
       for (Transaction other : Transaction.values()) {
-        if (canDeadlock(locks(t), locks(other))) {
-          deadlocks.computeIfAbsent(t, x -> EnumSet.noneOf(Transaction.class)).add(other);
+        if (canDeadlock(locks(transaction), locks(other))) {
+          deadlocks.computeIfAbsent(transaction, x -> EnumSet.noneOf(Transaction.class)).add(other);
         }
       }
     }
   }
 
-  private List<Lock> locks(Transaction t) {
-    List<Lock> locks = new ArrayList<>(t.locks);
-    if (t == Transaction.RECORD_OUTCOME && !rules.contains(Rule.LOCKS_IN_ONE_ORDER)) {
+  private List<Lock> locks(Transaction transaction) {
+    List<Lock> locks = new ArrayList<>(transaction.locks);
+    if (transaction == Transaction.RECORD_OUTCOME && !rules.contains(Rule.LOCKS_IN_ONE_ORDER)) {
       locks.remove(Lock.WORK);
       locks.add(Lock.WORK);
     }
@@ -66,8 +66,8 @@ final class Locking {
     return locks;
   }
 
-  private static boolean waits(List<Lock> wanted, List<Lock> held) {
-    return wanted.stream().anyMatch(lock -> held.stream().anyMatch(lock::excludes));
+  private static boolean conflicts(List<Lock> requested, List<Lock> held) {
+    return requested.stream().anyMatch(lock -> held.stream().anyMatch(lock::excludes));
   }
 
   /** Returns whether each transaction can hold a lock that the other needs next. */
@@ -76,9 +76,9 @@ final class Locking {
       for (int j = 1; j < other.size(); j++) {
         List<Lock> held = one.subList(0, i);
         List<Lock> heldByOther = other.subList(0, j);
-        if (!waits(held, heldByOther)
-            && waits(List.of(one.get(i)), heldByOther)
-            && waits(List.of(other.get(j)), held)) {
+        if (!conflicts(held, heldByOther)
+            && conflicts(List.of(one.get(i)), heldByOther)
+            && conflicts(List.of(other.get(j)), held)) {
           return true;
         }
       }
@@ -88,14 +88,16 @@ final class Locking {
 
   /** Clears the candidate transactions before a new state is explored. */
   void reset() {
-    begins.forEach(Set::clear);
+    candidates.forEach(Set::clear);
   }
 
   /** Registers a candidate transaction and returns whether it can acquire its locks. */
-  boolean begin(int actor, Transaction t, State s) {
-    begins.get(actor).add(t);
+  boolean begin(int actor, Transaction transaction, State state) {
+    candidates.get(actor).add(transaction);
     for (int i = 0; i < State.WORKERS; i++) {
-      if (i != actor && s.actors[i].step == Step.IN_HANDOFF && waitsForHandoff.contains(t)) {
+      if (i != actor
+          && state.actors[i].step == Step.IN_HANDOFF
+          && waitsForHandoff.contains(transaction)) {
         return false;
       }
     }
@@ -107,10 +109,12 @@ final class Locking {
     return deadlocks.entrySet().stream().anyMatch(pair -> canBegin(pair.getKey(), pair.getValue()));
   }
 
-  private boolean canBegin(Transaction t, Set<Transaction> partners) {
-    for (Set<Transaction> mine : begins) {
-      for (Set<Transaction> others : begins) {
-        if (mine != others && mine.contains(t) && !Collections.disjoint(others, partners)) {
+  private boolean canBegin(Transaction transaction, Set<Transaction> partners) {
+    for (Set<Transaction> first : candidates) {
+      for (Set<Transaction> second : candidates) {
+        if (first != second
+            && first.contains(transaction)
+            && !Collections.disjoint(second, partners)) {
           return true;
         }
       }

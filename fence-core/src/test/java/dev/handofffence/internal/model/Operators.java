@@ -19,7 +19,7 @@ final class Operators extends Steps {
   @Override
   void generate() {
     switch (s.actors[State.APPLICATION].step) {
-      case ISSUING_COMMAND -> decide(State.APPLICATION);
+      case ISSUING_COMMAND -> issueCommand(State.APPLICATION);
       case READING -> readDispatch();
       default -> {
         enqueue();
@@ -29,10 +29,10 @@ final class Operators extends Steps {
       }
     }
     if (s.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
-      decide(State.OPERATOR);
+      issueCommand(State.OPERATOR);
     } else {
       queryProvider(State.OPERATOR);
-      operate();
+      addOperatorSteps();
     }
   }
 
@@ -42,9 +42,9 @@ final class Operators extends Steps {
         Transaction.ENQUEUE,
         "enqueues the job",
         s.now.work == Work.ABSENT && !s.now.scopeDisabled,
-        (n, self) -> transitions.enqueue(n.now),
-        (n, self) -> n.ackedEnqueue = true,
-        (n, self) -> self.resetToIdle());
+        (next, self) -> transitions.enqueue(next.now),
+        (next, self) -> next.ackedEnqueue = true,
+        (next, self) -> self.resetToIdle());
   }
 
   private void cancel() {
@@ -57,14 +57,14 @@ final class Operators extends Steps {
             && transitions.mayCancel(s.now)
             && (!s.now.cancelRequested || (s.now.scopeDisabled && !s.now.ambiguous))
             && (lockRule || s.now.dispatch == Dispatch.READY),
-        (n, self) -> {
+        (next, self) -> {
           if (!lockRule) {
-            n.now.dispatch = Dispatch.READY; // the value that the application read
+            next.now.dispatch = Dispatch.READY; // the value that the application read
           }
-          transitions.cancel(n.now);
+          transitions.cancel(next.now);
         },
-        (n, self) -> n.ackedCancel = true,
-        (n, self) -> self.resetToIdle());
+        (next, self) -> next.ackedCancel = true,
+        (next, self) -> self.resetToIdle());
   }
 
   private void readWork() {
@@ -72,7 +72,7 @@ final class Operators extends Steps {
       step(
           State.APPLICATION,
           "reads that the job has not failed",
-          (n, self) -> self.step = Step.READING);
+          (next, self) -> self.step = Step.READING);
     }
   }
 
@@ -83,47 +83,47 @@ final class Operators extends Steps {
         readsAsSucceeded
             ? "reads that it has no dispatch row: it succeeded"
             : "reads its dispatch row",
-        (n, self) -> {
-          n.expect(!readsAsSucceeded || n.now.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
+        (next, self) -> {
+          next.expect(!readsAsSucceeded || next.now.hasSucceeded(), Invariant.STATE_IS_ACCURATE);
           self.resetToIdle();
         });
   }
 
-  private void operate() {
+  private void addOperatorSteps() {
     transact(
         State.OPERATOR,
         Transaction.DISABLE_SCOPE,
         "disables the scope",
         setup.has(Feature.DISABLING) && !s.now.scopeDisabled,
-        (n, self) -> transitions.disableScope(n.now),
-        (n, self) -> n.ackedDisable = true,
-        (n, self) -> self.resetToIdle());
+        (next, self) -> transitions.disableScope(next.now),
+        (next, self) -> next.ackedDisable = true,
+        (next, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
         Transaction.ROTATE_EPOCH,
         "rotates the epoch",
         setup.has(Feature.ROTATION) && s.now.epoch == 0,
-        (n, self) -> n.now.epoch = 1,
-        (n, self) -> n.ackedRotation = true,
-        (n, self) -> self.resetToIdle());
+        (next, self) -> next.now.epoch = 1,
+        (next, self) -> next.ackedRotation = true,
+        (next, self) -> self.resetToIdle());
     transact(
         State.OPERATOR,
         Transaction.COMMAND,
         "releases the job",
         transitions.mayRelease(s.now),
-        (n, self) -> transitions.release(n.now, n.isRestored));
+        (next, self) -> transitions.release(next.now, next.isRestored));
     transact(
         State.OPERATOR,
         Transaction.CONFIRM_NO_DATA_LOSS,
         "confirms that no data was lost",
         (s.hadLosslessFailover || setup.has(Feature.MISTAKES))
             && transitions.isClearedByNoDataLoss(s.now),
-        (n, self) -> {
-          n.hasMistake |= !n.hadLosslessFailover;
-          transitions.confirmNoDataLoss(n.now);
+        (next, self) -> {
+          next.hasMistake |= !next.hadLosslessFailover;
+          transitions.confirmNoDataLoss(next.now);
         });
     if (setup.has(Feature.COMMANDS) && mayRetry()) {
-      observation(State.OPERATOR, Finding.NONE);
+      observe(State.OPERATOR, Finding.NONE);
     }
   }
 
@@ -132,27 +132,28 @@ final class Operators extends Steps {
   }
 
   /** Queries the provider outside a transaction, so the evidence can be stale when it is used. */
-  private void queryProvider(int i) {
+  private void queryProvider(int actorId) {
     if (!transitions.mayResolve(s.now)) {
       return;
     }
     if (s.effects > 0) {
-      observation(i, Finding.APPLIED);
+      observe(actorId, Finding.APPLIED);
     }
-    boolean isTrue = s.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
-    if (isTrue || (setup.has(Feature.MISTAKES) && !s.hasEvidence)) {
-      observation(i, Finding.NOT_APPLIED);
+    boolean effectIsRuledOut =
+        s.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
+    if (effectIsRuledOut || (setup.has(Feature.MISTAKES) && !s.hasEvidence)) {
+      observe(actorId, Finding.NOT_APPLIED);
     }
   }
 
-  private void observation(int i, Finding evidence) {
-    if (s.actors[i].unlockedRead == null) {
+  private void observe(int actorId, Finding evidence) {
+    if (s.actors[actorId].unlockedRead == null) {
       step(
-          i,
+          actorId,
           evidence.observation,
-          (n, self) -> {
-            self.epoch = n.now.epoch;
-            self.revision = n.now.revision;
+          (next, self) -> {
+            self.epoch = next.now.epoch;
+            self.revision = next.now.revision;
             self.evidence = evidence;
             self.step = Step.ISSUING_COMMAND;
           });
@@ -160,8 +161,8 @@ final class Operators extends Steps {
   }
 
   private boolean canStillSend() {
-    for (int i = 0; i < State.WORKERS; i++) {
-      Step step = s.actors[i].step;
+    for (int actorId = 0; actorId < State.WORKERS; actorId++) {
+      Step step = s.actors[actorId].step;
       if (step == Step.PREPARED
           || step == Step.COMMIT_UNKNOWN
           || (step == Step.CLAIMED && !setup.has(Feature.FENCE))) {
@@ -171,45 +172,45 @@ final class Operators extends Steps {
     return false;
   }
 
-  private void decide(int i) {
-    Actor a = s.actors[i];
-    Finding evidence = a.evidence;
-    boolean isCurrent = a.epoch == s.now.epoch && a.revision == s.now.revision;
+  private void issueCommand(int actorId) {
+    Actor actor = s.actors[actorId];
+    Finding evidence = actor.evidence;
+    boolean isCurrent = actor.epoch == s.now.epoch && actor.revision == s.now.revision;
     boolean isAllowed =
         (isCurrent || !has(Rule.COMMAND_CHECKS_REVISION))
             && (evidence == Finding.NONE ? mayRetry() : transitions.mayResolve(s.now));
-    if (!isAllowed && a.unlockedRead == null) {
-      step(i, "is refused, since the job has changed", (n, self) -> self.resetToIdle());
+    if (!isAllowed && actor.unlockedRead == null) {
+      step(actorId, "is refused, since the job has changed", (next, self) -> self.resetToIdle());
       return;
     }
     transact(
-        i,
+        actorId,
         Transaction.COMMAND,
         evidence.decision,
         isAllowed,
-        (n, self) -> {
+        (next, self) -> {
           switch (evidence) {
-            case APPLIED -> transitions.resolveApplied(n.now);
+            case APPLIED -> transitions.resolveApplied(next.now);
             case NOT_APPLIED -> {
-              n.hasMistake |= setup.has(Feature.MISTAKES) && (s.effects > 0 || canStillSend());
-              transitions.resolveNotApplied(n.now);
+              next.hasMistake |= setup.has(Feature.MISTAKES) && (s.effects > 0 || canStillSend());
+              transitions.resolveNotApplied(next.now);
             }
             case NONE -> {
-              n.wasRetried |= n.now.isFinished();
-              n.wasStartedEarly |=
-                  n.now.beforeStartTime
-                      && n.now.dispatch == Dispatch.READY
-                      && !n.now.isOfOlderEpoch();
-              transitions.retry(n.now);
-              n.ackedOutcome = false;
-              n.ackedCancel = false;
+              next.wasRetried |= next.now.isFinished();
+              next.wasStartedEarly |=
+                  next.now.beforeStartTime
+                      && next.now.dispatch == Dispatch.READY
+                      && !next.now.isOfOlderEpoch();
+              transitions.retry(next.now);
+              next.ackedOutcome = false;
+              next.ackedCancel = false;
             }
           }
         },
-        (n, self) -> {
-          n.ackedOutcome |= n.now.isFinished();
+        (next, self) -> {
+          next.ackedOutcome |= next.now.isFinished();
           self.resetToIdle();
         },
-        (n, self) -> self.resetToIdle());
+        (next, self) -> self.resetToIdle());
   }
 }

@@ -8,11 +8,11 @@ import java.util.Set;
 final class Protocol {
 
   private final Locking locking;
-  private final List<Steps> moves;
+  private final List<Steps> generators;
 
   Protocol(Setup setup, Set<Rule> rules, Steps.Sink sink) {
     locking = new Locking(rules);
-    moves =
+    generators =
         List.of(
             new Workers(setup, rules, locking, sink),
             new Operators(setup, rules, locking, sink),
@@ -21,8 +21,8 @@ final class Protocol {
 
   void from(State state) {
     locking.reset();
-    for (Steps some : moves) {
-      some.from(state);
+    for (Steps generator : generators) {
+      generator.from(state);
     }
   }
 
@@ -32,7 +32,7 @@ final class Protocol {
   }
 
   /** Returns whether the job is finished, was never enqueued or has reached the claim bound. */
-  static boolean isTerminal(Tables t) {
-    return t.work == Work.ABSENT || t.isFinished() || !t.hasClaimsLeft();
+  static boolean isTerminal(Tables tables) {
+    return tables.work == Work.ABSENT || tables.isFinished() || !tables.hasClaimsLeft();
   }
 }

@@ -70,11 +70,11 @@ class ProtocolTest {
 
   /** Returns a counterexample for the protocol without the given rule. */
   static Result without(Rule rule) {
-    Set<Rule> others = EnumSet.complementOf(EnumSet.of(rule));
+    Set<Rule> remainingRules = EnumSet.complementOf(EnumSet.of(rule));
     for (int limit : new int[] {3_000, 30_000}) {
       for (Setup setup :
           small().stream().filter(each -> each.features().containsAll(rule.needs)).toList()) {
-        Result result = new Search(setup, others).run(limit);
+        Result result = new Search(setup, remainingRules).run(limit);
         if (result.violated() != null) {
           return result;
         }

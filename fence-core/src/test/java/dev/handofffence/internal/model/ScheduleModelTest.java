@@ -53,49 +53,54 @@ class ScheduleModelTest {
     Set<Set<Flag>> seen = new HashSet<>();
     pending.add(Set.of());
     while (!pending.isEmpty()) {
-      Set<Flag> now = pending.remove();
-      if (seen.add(now)) {
-        fire(now, Flag.FIRST_FIRES);
-        fire(now, Flag.SECOND_FIRES);
-        environment(now);
+      Set<Flag> current = pending.remove();
+      if (seen.add(current)) {
+        fire(current, Flag.FIRST_FIRES);
+        fire(current, Flag.SECOND_FIRES);
+        environment(current);
       }
     }
     return seen.stream().anyMatch(state -> state.contains(Flag.VIOLATED));
   }
 
-  private void fire(Set<Flag> now, Flag worker) {
-    if (now.contains(worker)) {
-      Set<Flag> crashed = without(now, worker);
+  private void fire(Set<Flag> current, Flag worker) {
+    if (current.contains(worker)) {
+      Set<Flag> crashed = without(current, worker);
       Set<Flag> enqueued =
-          with(crashed, now.contains(Flag.DELETED) ? Flag.VIOLATED : Flag.ENQUEUED);
+          with(crashed, current.contains(Flag.DELETED) ? Flag.VIOLATED : Flag.ENQUEUED);
       boolean ambiguous =
-          now.contains(Flag.RESTORED) && safeguards.contains(Safeguard.LOST_RUN_IS_AMBIGUOUS);
-      if (!now.contains(Flag.ENQUEUED) && !ambiguous) {
+          current.contains(Flag.RESTORED) && safeguards.contains(Safeguard.LOST_RUN_IS_AMBIGUOUS);
+      if (!current.contains(Flag.ENQUEUED) && !ambiguous) {
         enqueued.add(Flag.READY);
       }
       pending.add(safeguards.contains(Safeguard.ONE_COMMIT) ? crashed : enqueued);
       pending.add(with(enqueued, Flag.ADVANCED));
-    } else if (!isLocked(now) && !now.contains(Flag.ADVANCED) && !now.contains(Flag.DELETED)) {
-      pending.add(with(now, worker));
+    } else if (!isLocked(current)
+        && !current.contains(Flag.ADVANCED)
+        && !current.contains(Flag.DELETED)) {
+      pending.add(with(current, worker));
     }
   }
 
-  private void environment(Set<Flag> now) {
-    if (!isLocked(now)) {
-      pending.add(with(now, Flag.DELETED));
+  private void environment(Set<Flag> current) {
+    if (!isLocked(current)) {
+      pending.add(with(current, Flag.DELETED));
     }
-    if (now.contains(Flag.READY)) {
+    if (current.contains(Flag.READY)) {
       pending.add(
-          with(without(now, Flag.READY), now.contains(Flag.SENT) ? Flag.VIOLATED : Flag.SENT));
+          with(
+              without(current, Flag.READY),
+              current.contains(Flag.SENT) ? Flag.VIOLATED : Flag.SENT));
     } else {
-      pending.add(without(now, Flag.ENQUEUED)); // retention deletes the key
+      pending.add(without(current, Flag.ENQUEUED)); // retention deletes the key
     }
-    pending.add(now.contains(Flag.SENT) ? Set.of(Flag.RESTORED, Flag.SENT) : Set.of(Flag.RESTORED));
+    pending.add(
+        current.contains(Flag.SENT) ? Set.of(Flag.RESTORED, Flag.SENT) : Set.of(Flag.RESTORED));
   }
 
-  private boolean isLocked(Set<Flag> now) {
+  private boolean isLocked(Set<Flag> current) {
     return safeguards.contains(Safeguard.ROW_LOCK)
-        && (now.contains(Flag.FIRST_FIRES) || now.contains(Flag.SECOND_FIRES));
+        && (current.contains(Flag.FIRST_FIRES) || current.contains(Flag.SECOND_FIRES));
   }
 
   private static Set<Flag> with(Set<Flag> state, Flag flag) {

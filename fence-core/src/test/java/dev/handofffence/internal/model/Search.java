@@ -22,19 +22,19 @@ final class Search implements Steps.Sink {
 
     @Override
     public String toString() {
-      String verdict = violated == null ? "all invariants hold" : violated.violated;
+      String verdict = violated == null ? "all invariants hold" : violated.description;
       return "%,d states: %s%n  %s".formatted(states, verdict, String.join("\n  ", history));
     }
   }
 
   /** One step of a counterexample. */
-  private record TraceStep(int actor, String move, boolean swapsWorkers) {
+  private record TraceStep(int actor, String description, boolean swapsWorkers) {
 
-    String by(boolean workersSwapped) {
+    String describe(boolean workersSwapped) {
       boolean isWorker = actor >= 0 && actor < State.WORKERS;
       return actor == Steps.WORLD
-          ? move
-          : NAMES[isWorker && workersSwapped ? 1 - actor : actor] + " " + move;
+          ? description
+          : NAMES[isWorker && workersSwapped ? 1 - actor : actor] + " " + description;
     }
   }
 
@@ -51,10 +51,10 @@ final class Search implements Steps.Sink {
   private int count;
   private int[] table = new int[1 << 16];
 
-  // Adjacency list: the successors of state i start at moves[firstMove[i]].
-  private int[] firstMove = new int[1 << 12];
-  private int[] moves = new int[1 << 14];
-  private int moveCount;
+  // Adjacency list: the successors of state i start at edges[firstEdge[i]].
+  private int[] firstEdge = new int[1 << 12];
+  private int[] edges = new int[1 << 14];
+  private int edgeCount;
 
   private int current;
   private @Nullable Invariant violated;
@@ -63,9 +63,9 @@ final class Search implements Steps.Sink {
   private @Nullable TraceStep violatingStep;
 
   /** The next state to reach while a counterexample is reconstructed. */
-  private long @Nullable [] wanted;
+  private long @Nullable [] targetState;
 
-  private @Nullable TraceStep found;
+  private @Nullable TraceStep stepToTarget;
 
   Search(Setup setup, Set<Rule> rules) {
     protocol = new Protocol(setup, rules, this);
@@ -81,17 +81,17 @@ final class Search implements Steps.Sink {
       if (count > limit) {
         return new Result(count, null, List.of());
       }
-      if (current + 2 > firstMove.length) {
-        firstMove = Arrays.copyOf(firstMove, firstMove.length * 2);
+      if (current + 2 > firstEdge.length) {
+        firstEdge = Arrays.copyOf(firstEdge, firstEdge.length * 2);
       }
-      firstMove[current] = moveCount;
+      firstEdge[current] = edgeCount;
       read(current, from);
       protocol.from(from);
       if (violated == null && protocol.canDeadlock()) {
         violated = Invariant.NO_DEADLOCK;
       }
     }
-    firstMove[current] = moveCount;
+    firstEdge[current] = edgeCount;
     int last = current - 1;
     if (violated == null) {
       last = findStuckState();
@@ -102,15 +102,15 @@ final class Search implements Steps.Sink {
 
   @Override
   public void onStep(int actor, String description, String suffix, Steps.Change change) {
-    if (violated != null && wanted == null) {
+    if (violated != null && targetState == null) {
       return;
     }
     read(current, to);
     change.on(to, to.actors[Math.max(actor, 0)]);
     boolean swapsWorkers = to.pack(packed);
-    if (wanted != null) {
-      if (Arrays.equals(packed, wanted)) {
-        found = new TraceStep(actor, description + suffix, swapsWorkers);
+    if (targetState != null) {
+      if (Arrays.equals(packed, targetState)) {
+        stepToTarget = new TraceStep(actor, description + suffix, swapsWorkers);
       }
       return;
     }
@@ -119,31 +119,31 @@ final class Search implements Steps.Sink {
       violatingStep = new TraceStep(actor, description + suffix, false);
       return;
     }
-    if (moveCount == moves.length) {
-      moves = Arrays.copyOf(moves, moves.length * 2);
+    if (edgeCount == edges.length) {
+      edges = Arrays.copyOf(edges, edges.length * 2);
     }
-    moves[moveCount++] = add();
+    edges[edgeCount++] = add();
   }
 
   /** Returns the nearest state from which the job cannot finish, or -1. */
   private int findStuckState() {
-    boolean[] ends = new boolean[count];
+    boolean[] canFinish = new boolean[count];
     for (int i = 0; i < count; i++) {
       read(i, from);
-      ends[i] = Protocol.isTerminal(from.now);
+      canFinish[i] = Protocol.isTerminal(from.now);
     }
-    boolean changes = true;
-    while (changes) {
-      changes = false;
+    boolean changed = true;
+    while (changed) {
+      changed = false;
       for (int i = count - 1; i >= 0; i--) {
-        for (int m = firstMove[i]; !ends[i] && m < firstMove[i + 1]; m++) {
-          ends[i] = ends[moves[m]];
-          changes |= ends[i];
+        for (int edge = firstEdge[i]; !canFinish[i] && edge < firstEdge[i + 1]; edge++) {
+          canFinish[i] = canFinish[edges[edge]];
+          changed |= canFinish[i];
         }
       }
     }
     for (int i = 0; i < count; i++) {
-      if (!ends[i]) {
+      if (!canFinish[i]) {
         return i;
       }
     }
@@ -155,31 +155,31 @@ final class Search implements Steps.Sink {
     List<String> history = new ArrayList<>();
     boolean workersSwapped = false;
     for (int next : pathTo(last)) {
-      wanted = words(next);
+      targetState = words(next);
       read(current, from);
       protocol.from(from);
-      if (found != null) {
-        history.add(found.by(workersSwapped));
-        workersSwapped ^= found.swapsWorkers;
+      if (stepToTarget != null) {
+        history.add(stepToTarget.describe(workersSwapped));
+        workersSwapped ^= stepToTarget.swapsWorkers;
       }
       current = next;
     }
     if (violatingStep != null) {
-      history.add(violatingStep.by(workersSwapped));
+      history.add(violatingStep.describe(workersSwapped));
     }
     return history;
   }
 
   /** Returns the path to a state, excluding the initial state, and resets to the initial state. */
   private Deque<Integer> pathTo(int last) {
-    int[] before = new int[count];
+    int[] predecessor = new int[count];
     for (int i = current - 1; i >= 0; i--) {
-      for (int m = firstMove[i]; m < firstMove[i + 1]; m++) {
-        before[moves[m]] = i;
+      for (int edge = firstEdge[i]; edge < firstEdge[i + 1]; edge++) {
+        predecessor[edges[edge]] = i;
       }
     }
     Deque<Integer> path = new ArrayDeque<>();
-    for (int i = last; i > 0; i = before[i]) {
+    for (int i = last; i > 0; i = predecessor[i]) {
       path.addFirst(i);
     }
     current = 0;
@@ -191,8 +191,8 @@ final class Search implements Steps.Sink {
   }
 
   private long[] words(int index) {
-    int at = index % CHUNK * State.WORDS;
-    return Arrays.copyOfRange(chunks.get(index / CHUNK), at, at + State.WORDS);
+    int offset = index % CHUNK * State.WORDS;
+    return Arrays.copyOfRange(chunks.get(index / CHUNK), offset, offset + State.WORDS);
   }
 
   /** Adds the packed state if it is new, and returns its index. */
@@ -200,7 +200,7 @@ final class Search implements Steps.Sink {
     int slot = hash(packed, 0) & (table.length - 1);
     while (table[slot] != 0) {
       int index = table[slot] - 1;
-      if (isAt(index)) {
+      if (equalsPacked(index)) {
         return index;
       }
       slot = (slot + 1) & (table.length - 1);
@@ -217,11 +217,11 @@ final class Search implements Steps.Sink {
     return count - 1;
   }
 
-  private boolean isAt(int index) {
+  private boolean equalsPacked(int index) {
     long[] chunk = chunks.get(index / CHUNK);
-    int at = index % CHUNK * State.WORDS;
+    int offset = index % CHUNK * State.WORDS;
     for (int i = 0; i < State.WORDS; i++) {
-      if (chunk[at + i] != packed[i]) {
+      if (chunk[offset + i] != packed[i]) {
         return false;
       }
     }
@@ -239,9 +239,9 @@ final class Search implements Steps.Sink {
     }
   }
 
-  private static int hash(long[] words, int at) {
+  private static int hash(long[] words, int offset) {
     long hash = 0;
-    for (int i = at; i < at + State.WORDS; i++) {
+    for (int i = offset; i < offset + State.WORDS; i++) {
       hash = (hash ^ words[i]) * 0x9E3779B97F4A7C15L;
       hash ^= hash >>> 32;
     }

@@ -113,29 +113,29 @@ final class State {
     violated = null;
   }
 
-  private void visitOthers(Bits visited) {
-    actors[APPLICATION].visitOperator(visited, now.revision);
-    actors[OPERATOR].visitOperator(visited, now.revision);
-    now.leaseExpired = visited.flag(now.leaseExpired);
-    now.deadlinePassed = visited.flag(now.deadlinePassed);
-    now.windowPassed = visited.flag(now.windowPassed);
-    effects = visited.number(effects, 2);
-    ackedEnqueue = visited.flag(ackedEnqueue);
-    ackedOutcome = visited.flag(ackedOutcome);
-    ackedCancel = visited.flag(ackedCancel);
-    ackedDisable = visited.flag(ackedDisable);
-    ackedRotation = visited.flag(ackedRotation);
-    ackedGenerations = visited.number(ackedGenerations, now.permits.length);
-    hasStarted = visited.flag(hasStarted);
-    wasRetried = visited.flag(wasRetried);
-    isRestored = visited.flag(isRestored);
-    hadLosslessFailover = visited.flag(hadLosslessFailover);
-    now.beforeStartTime = visited.flag(now.beforeStartTime);
-    wasStartedEarly = visited.flag(wasStartedEarly);
-    hasMistake = visited.flag(hasMistake);
-    hasEvidence = visited.flag(hasEvidence);
-    reportedSuccesses = visited.number(reportedSuccesses, 2);
-    faultsLeft = visited.number(faultsLeft, 2);
+  private void visitOthers(Bits packer) {
+    actors[APPLICATION].visitOperator(packer, now.revision);
+    actors[OPERATOR].visitOperator(packer, now.revision);
+    now.leaseExpired = packer.flag(now.leaseExpired);
+    now.deadlinePassed = packer.flag(now.deadlinePassed);
+    now.windowPassed = packer.flag(now.windowPassed);
+    effects = packer.number(effects, 2);
+    ackedEnqueue = packer.flag(ackedEnqueue);
+    ackedOutcome = packer.flag(ackedOutcome);
+    ackedCancel = packer.flag(ackedCancel);
+    ackedDisable = packer.flag(ackedDisable);
+    ackedRotation = packer.flag(ackedRotation);
+    ackedGenerations = packer.number(ackedGenerations, now.permits.length);
+    hasStarted = packer.flag(hasStarted);
+    wasRetried = packer.flag(wasRetried);
+    isRestored = packer.flag(isRestored);
+    hadLosslessFailover = packer.flag(hadLosslessFailover);
+    now.beforeStartTime = packer.flag(now.beforeStartTime);
+    wasStartedEarly = packer.flag(wasStartedEarly);
+    hasMistake = packer.flag(hasMistake);
+    hasEvidence = packer.flag(hasEvidence);
+    reportedSuccesses = packer.number(reportedSuccesses, 2);
+    faultsLeft = packer.number(faultsLeft, 2);
   }
 
   /** Records a violation unless the condition holds. */

@@ -64,18 +64,18 @@ abstract class Steps {
           actor,
           description,
           suffix,
-          (n, self) -> {
-            n.faultsLeft--;
-            change.on(n, self);
+          (next, self) -> {
+            next.faultsLeft--;
+            change.on(next, self);
           });
     }
   }
 
   /** Adds a transaction after which the actor is idle, whether or not it commits. */
   final void transact(
-      int actor, Transaction t, String description, boolean isAllowed, Change writes) {
-    Change after = (n, self) -> self.resetToIdle();
-    transact(actor, t, description, isAllowed, writes, after, after);
+      int actor, Transaction transaction, String description, boolean isAllowed, Change writes) {
+    Change after = (next, self) -> self.resetToIdle();
+    transact(actor, transaction, description, isAllowed, writes, after, after);
   }
 
   /**
@@ -87,43 +87,48 @@ abstract class Steps {
    */
   final void transact(
       int actor,
-      Transaction t,
+      Transaction transaction,
       String description,
       boolean isAllowed,
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
     Transaction unlockedRead = s.actors[actor].unlockedRead;
-    if (unlockedRead == null && isAllowed && t.lockRule != null && !has(t.lockRule)) {
-      step(actor, "reads without locking", (n, self) -> self.unlockedRead = t);
-    } else if (unlockedRead == t && t != Transaction.ENQUEUE && s.now.dispatch == Dispatch.ABSENT) {
-      step(actor, "finds that the row was deleted", (n, self) -> self.resetToIdle());
-    } else if (unlockedRead == t || (unlockedRead == null && isAllowed)) {
-      if (locking.begin(actor, t, s)) {
-        commit(actor, t, description, writes, acknowledged, unacknowledged);
+    if (unlockedRead == null
+        && isAllowed
+        && transaction.lockRule != null
+        && !has(transaction.lockRule)) {
+      step(actor, "reads without locking", (next, self) -> self.unlockedRead = transaction);
+    } else if (unlockedRead == transaction
+        && transaction != Transaction.ENQUEUE
+        && s.now.dispatch == Dispatch.ABSENT) {
+      step(actor, "finds that the row was deleted", (next, self) -> self.resetToIdle());
+    } else if (unlockedRead == transaction || (unlockedRead == null && isAllowed)) {
+      if (locking.begin(actor, transaction, s)) {
+        commit(actor, transaction, description, writes, acknowledged, unacknowledged);
       }
     }
   }
 
   /** Returns whether a transaction that stays open can acquire its locks. */
-  final boolean tryLock(int actor, Transaction t) {
-    return locking.begin(actor, t, s);
+  final boolean tryLock(int actor, Transaction transaction) {
+    return locking.begin(actor, transaction, s);
   }
 
   final void commit(
       int actor,
-      Transaction t,
+      Transaction transaction,
       String description,
       Change writes,
       Change acknowledged,
       Change unacknowledged) {
-    boolean isFlushed = t.flushRule != null && has(t.flushRule);
+    boolean isFlushed = transaction.flushRule != null && has(transaction.flushRule);
     Change committed =
-        (n, self) -> {
-          writes.on(n, self);
+        (next, self) -> {
+          writes.on(next, self);
           self.unlockedRead = null;
           if (isFlushed) {
-            n.flush();
+            next.flush();
           }
         };
     step(actor, description, then(committed, acknowledged));
@@ -136,9 +141,9 @@ abstract class Steps {
   }
 
   private static Change then(Change first, Change second) {
-    return (n, self) -> {
-      first.on(n, self);
-      second.on(n, self);
+    return (next, self) -> {
+      first.on(next, self);
+      second.on(next, self);
     };
   }
 }

@@ -43,9 +43,9 @@ final class Tables {
     UNRESOLVED
   }
 
-  private static final Work[] JOBS = Work.values();
-  private static final Dispatch[] DISPATCHES = Dispatch.values();
-  private static final Permit[] PERMITS = Permit.values();
+  private static final Work[] WORK_STATES = Work.values();
+  private static final Dispatch[] DISPATCH_STATES = Dispatch.values();
+  private static final Permit[] PERMIT_STATES = Permit.values();
 
   int epoch;
   boolean scopeDisabled;
@@ -73,7 +73,7 @@ final class Tables {
   /** A stale claim reported a pending operation that has not been ruled out since. */
   boolean latePending;
 
-  /** An attempt reported a success. Unlike a webhook, a second such report is a second send. */
+  /** An attempt (not a webhook) reported a success. A second report implies a duplicate send. */
   boolean attemptSucceeded;
 
   boolean conflict;
@@ -161,8 +161,8 @@ final class Tables {
   void visit(Bits bits) {
     epoch = bits.number(epoch, 1);
     scopeDisabled = bits.flag(scopeDisabled);
-    work = bits.constant(work, JOBS, 2);
-    dispatch = bits.constant(dispatch, DISPATCHES, 2);
+    work = bits.constant(work, WORK_STATES, 2);
+    dispatch = bits.constant(dispatch, DISPATCH_STATES, 2);
     boolean isUnavailable = bits.flag(reason == Reason.CONTRACT_UNAVAILABLE);
     Reason other =
         bits.flag(reason == Reason.AWAITING_OUTCOME) ? Reason.AWAITING_OUTCOME : Reason.NONE;
@@ -181,7 +181,7 @@ final class Tables {
     windowIsTooLong = bits.flag(windowIsTooLong);
     hasStartTime = bits.flag(hasStartTime);
     for (int g = 1; g < permits.length; g++) {
-      permits[g] = bits.constant(permits[g], PERMITS, 3);
+      permits[g] = bits.constant(permits[g], PERMIT_STATES, 3);
     }
     ledger = bits.number(ledger, permits.length);
   }

@@ -33,252 +33,258 @@ final class Transitions {
     this.rules = rules;
   }
 
-  void enqueue(Tables t) {
-    t.work = Work.ENQUEUED;
-    t.dispatch = READY;
-    t.dispatchEpoch = t.epoch;
-    t.revision = 1;
-    t.hasStartTime = t.beforeStartTime;
+  void enqueue(Tables tables) {
+    tables.work = Work.ENQUEUED;
+    tables.dispatch = READY;
+    tables.dispatchEpoch = tables.epoch;
+    tables.revision = 1;
+    tables.hasStartTime = tables.beforeStartTime;
   }
 
   /** Returns whether a worker that has read the given active epoch can claim the job. */
-  boolean mayClaim(Tables t, int epoch) {
-    return t.dispatch == READY
-        && t.dispatchEpoch == epoch
-        && !t.isScheduled()
-        && !missesWindow(t)
-        && !(t.deadlinePassed && has(Rule.CLAIM_BEFORE_DEADLINE));
+  boolean mayClaim(Tables tables, int epoch) {
+    return tables.dispatch == READY
+        && tables.dispatchEpoch == epoch
+        && !tables.isScheduled()
+        && !missesWindow(tables)
+        && !(tables.deadlinePassed && has(Rule.CLAIM_BEFORE_DEADLINE));
   }
 
-  void claim(Tables t) {
-    t.dispatch = LEASED;
-    t.leaseExpired = false;
-    t.attempt++;
-    t.lastAttempt = Math.max(t.attempt, t.lastAttempt);
-    t.generation++;
-    t.revision++;
-    t.permits[t.generation] = Permit.ADMITTED;
+  void claim(Tables tables) {
+    tables.dispatch = LEASED;
+    tables.leaseExpired = false;
+    tables.attempt++;
+    tables.lastAttempt = Math.max(tables.attempt, tables.lastAttempt);
+    tables.generation++;
+    tables.revision++;
+    tables.permits[tables.generation] = Permit.ADMITTED;
   }
 
   /** Ends the current claim. */
-  void end(Tables t, Exit exit) {
+  void end(Tables tables, Exit exit) {
 
     Permit permit = exit.permit;
     if (exit == Exit.LOST) {
-      permit = lostPermit(t);
+      permit = lostPermit(tables);
     }
-    t.permits[t.generation] = permit;
+    tables.permits[tables.generation] = permit;
     if (permit == Permit.APPLIED) {
-      recordSuccess(t, Rule.CURRENT_DUPLICATE_IS_CONFLICT);
-      removeDispatch(t);
+      recordSuccess(tables, Rule.CURRENT_DUPLICATE_IS_CONFLICT);
+      removeDispatch(tables);
       return;
-    } else if (t.confirmed) {
-      t.conflict |= exit == Exit.REJECTED;
-      resolveApplied(t);
+    } else if (tables.confirmed) {
+      tables.conflict |= exit == Exit.REJECTED;
+      resolveApplied(tables);
       return;
     }
-    boolean isLost = exit == Exit.LOST && t.lost < MAX_LOST_LEASES && has(Rule.LOST_CLAIM_IS_FREE);
+    boolean isLost =
+        exit == Exit.LOST && tables.lost < MAX_LOST_LEASES && has(Rule.LOST_CLAIM_IS_FREE);
     boolean isReleased = exit.isRelease && has(Rule.RELEASE_IS_FREE);
-    t.attempt -= isLost || isReleased ? 1 : 0;
-    t.lost += isLost ? 1 : 0;
-    t.decodeFailures = exit == Exit.UNAVAILABLE ? t.decodeFailures + 1 : 0;
-    t.ambiguous = permit == Permit.UNRESOLVED || (t.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
+    tables.attempt -= isLost || isReleased ? 1 : 0;
+    tables.lost += isLost ? 1 : 0;
+    tables.decodeFailures = exit == Exit.UNAVAILABLE ? tables.decodeFailures + 1 : 0;
+    tables.ambiguous =
+        permit == Permit.UNRESOLVED || (tables.ambiguous && has(Rule.AMBIGUITY_PERSISTS));
     if (exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED) {
-      settleAllAsNoEffect(t);
+      settleAllAsNoEffect(tables);
     }
     if (exit == Exit.PENDING) {
-      writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
+      writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
     } else {
-      applyTransition(t, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
+      applyTransition(tables, exit != Exit.NO_EFFECT && exit != Exit.REJECTED);
     }
-    t.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
+    tables.keyRejected = exit == Exit.REJECTED && contract.safety() == Safety.PROVIDER_KEYED;
   }
 
   /** Returns whether stored evidence refuses a handoff (DUR140). */
-  boolean refusesHandoff(Tables t) {
-    return (t.confirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
-        || (t.latePending && !contract.repeats() && has(Rule.PENDING_REFUSES_HANDOFF));
+  boolean refusesHandoff(Tables tables) {
+    return (tables.confirmed && has(Rule.SUCCESS_REFUSES_HANDOFF))
+        || (tables.latePending && !contract.repeats() && has(Rule.PENDING_REFUSES_HANDOFF));
   }
 
   /** Records a success from a webhook, which names no claim. */
-  void complete(Tables t) {
-    recordEvidence(t, 0, Exit.SUCCEEDED);
+  void complete(Tables tables) {
+    recordEvidence(tables, 0, Exit.SUCCEEDED);
   }
 
   /** Records the outcome of a stale claim. Its generation is 0 if its permit was lost. */
-  void reportLate(Tables t, int generation, Exit exit) {
+  void reportLate(Tables tables, int generation, Exit exit) {
     if (exit == Exit.SUCCEEDED) {
-      recordSuccess(t, Rule.LATE_DUPLICATE_IS_CONFLICT);
+      recordSuccess(tables, Rule.LATE_DUPLICATE_IS_CONFLICT);
     }
     if (exit.isEvidence()) {
-      recordEvidence(t, generation, exit);
+      recordEvidence(tables, generation, exit);
     } else if (exit.permit == Permit.NO_EFFECT) {
-      if (t.permits[generation] == Permit.UNRESOLVED) {
-        t.permits[generation] = Permit.NO_EFFECT;
+      if (tables.permits[generation] == Permit.UNRESOLVED) {
+        tables.permits[generation] = Permit.NO_EFFECT;
       }
-      t.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
+      tables.ambiguous &= has(Rule.LATE_OUTCOME_KEEPS_AMBIGUITY);
     }
   }
 
-  private void recordSuccess(Tables t, Rule duplicateIsConflict) {
-    t.conflict |= t.attemptSucceeded && has(duplicateIsConflict);
-    t.attemptSucceeded = !contract.repeats();
+  private void recordSuccess(Tables tables, Rule duplicateIsConflict) {
+    tables.conflict |= tables.attemptSucceeded && has(duplicateIsConflict);
+    tables.attemptSucceeded = !contract.repeats();
   }
 
-  private void recordEvidence(Tables t, int generation, Exit exit) {
-    boolean wasRuledOut = t.isFailedOrCanceled() || t.permits[generation] == Permit.NO_EFFECT;
+  private void recordEvidence(Tables tables, int generation, Exit exit) {
+    boolean wasRuledOut =
+        tables.isFailedOrCanceled() || tables.permits[generation] == Permit.NO_EFFECT;
     boolean isHarmless =
-        (contract.safety() == Safety.IDEMPOTENT && (t.hasSucceeded() || t.confirmed))
-            || (exit == Exit.PENDING && t.keyRejected);
-    t.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
-    if (t.hasSucceeded()) {
+        (contract.safety() == Safety.IDEMPOTENT && (tables.hasSucceeded() || tables.confirmed))
+            || (exit == Exit.PENDING && tables.keyRejected);
+    tables.conflict |= wasRuledOut && !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
+    if (tables.hasSucceeded()) {
       return;
     }
-    t.confirmed |= exit == Exit.SUCCEEDED;
-    t.latePending |= exit == Exit.PENDING;
-    if (t.isFinished()) {
+    tables.confirmed |= exit == Exit.SUCCEEDED;
+    tables.latePending |= exit == Exit.PENDING;
+    if (tables.isFinished()) {
       return;
     }
-    t.ambiguous = true;
-    t.revision++;
-    if (t.permits[generation] == Permit.NO_EFFECT) {
-      t.permits[generation] = Permit.UNRESOLVED;
+    tables.ambiguous = true;
+    tables.revision++;
+    if (tables.permits[generation] == Permit.NO_EFFECT) {
+      tables.permits[generation] = Permit.UNRESOLVED;
     }
-    if (t.dispatch != LEASED && t.confirmed) {
-      resolveApplied(t);
-    } else if (t.dispatch != LEASED) {
-      moveToActiveEpoch(t, true);
-      t.decodeFailures = 0;
-      writeDispatch(t, SUSPENDED, Reason.AWAITING_OUTCOME);
+    if (tables.dispatch != LEASED && tables.confirmed) {
+      resolveApplied(tables);
+    } else if (tables.dispatch != LEASED) {
+      moveToActiveEpoch(tables, true);
+      tables.decodeFailures = 0;
+      writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
     }
   }
 
-  private static void settleAllAsNoEffect(Tables t) {
-    for (int g = 1; g <= t.generation; g++) {
-      if (t.permits[g] == Permit.UNRESOLVED) {
-        t.permits[g] = Permit.NO_EFFECT;
+  private static void settleAllAsNoEffect(Tables tables) {
+    for (int g = 1; g <= tables.generation; g++) {
+      if (tables.permits[g] == Permit.UNRESOLVED) {
+        tables.permits[g] = Permit.NO_EFFECT;
       }
     }
-    t.ambiguous = false;
-    t.latePending = false;
-    t.markedByFailover = false;
+    tables.ambiguous = false;
+    tables.latePending = false;
+    tables.markedByFailover = false;
   }
 
   /** Returns the permit state of a claim that ends without an outcome. */
-  private Permit lostPermit(Tables t) {
-    boolean isRecorded = t.hasHandoff() && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
+  private Permit lostPermit(Tables tables) {
+    boolean isRecorded = tables.hasHandoff() && has(Rule.RECORDED_HANDOFF_IS_AMBIGUOUS);
     boolean needsNoHandoff =
         contract.safety() == Safety.IDEMPOTENT && has(Rule.IDEMPOTENT_NEEDS_NO_HANDOFF);
-    boolean mayBeLost = isAmbiguous(t) && has(Rule.RECORD_CAN_BE_LOST);
+    boolean mayBeLost = isAmbiguous(tables) && has(Rule.RECORD_CAN_BE_LOST);
     return isRecorded || needsNoHandoff || mayBeLost || !has(Rule.MISSING_RECORD_IS_NO_EFFECT)
         ? Permit.UNRESOLVED
         : Permit.NO_EFFECT;
   }
 
   /** Returns whether the job needs recovery by a worker. */
-  boolean isOverdue(Tables t) {
-    return !t.isOfOlderEpoch()
-        && ((t.dispatch == LEASED && t.leaseExpired)
-            || (t.dispatch == READY && (t.deadlinePassed || missesWindow(t))));
+  boolean isOverdue(Tables tables) {
+    return !tables.isOfOlderEpoch()
+        && ((tables.dispatch == LEASED && tables.leaseExpired)
+            || (tables.dispatch == READY && (tables.deadlinePassed || missesWindow(tables))));
   }
 
-  void settleOverdue(Tables t) {
-    if (t.dispatch == LEASED) {
-      end(t, Exit.LOST);
+  void settleOverdue(Tables tables) {
+    if (tables.dispatch == LEASED) {
+      end(tables, Exit.LOST);
     } else {
-      t.decodeFailures = 0;
-      applyTransition(t, true);
+      tables.decodeFailures = 0;
+      applyTransition(tables, true);
     }
   }
 
   /** Marks a job that could have run. */
-  void recoverFromFailover(Tables t) {
-    if (t.isFinished()) {
-      t.markedByFailover = true;
-    } else if (!t.isScheduled() && !t.scopeDisabled && has(Rule.FAILOVER_MARKS_DUE_JOBS)) {
-      markAmbiguous(t);
+  void recoverFromFailover(Tables tables) {
+    if (tables.isFinished()) {
+      tables.markedByFailover = true;
+    } else if (!tables.isScheduled()
+        && !tables.scopeDisabled
+        && has(Rule.FAILOVER_MARKS_DUE_JOBS)) {
+      markAmbiguous(tables);
     }
   }
 
   /** Marks a job that is enqueued during the replay period. */
-  void markRepeatedEnqueue(Tables t) {
-    t.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
+  void markRepeatedEnqueue(Tables tables) {
+    tables.windowIsTooLong = !has(Rule.REPEATED_ENQUEUE_INHERITS_WINDOW);
     if (has(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS)) {
-      markAmbiguous(t);
+      markAmbiguous(tables);
     }
   }
 
-  private void markAmbiguous(Tables t) {
-    t.markedByFailover = !t.ambiguous && !(t.isOfOlderEpoch() && has(Rule.NO_LOSS_KEEPS_RESTORED));
-    t.ambiguous = true;
-    t.revision++;
-    if (t.dispatch == READY && !contract.repeats()) {
-      writeDispatch(t, SUSPENDED, contract.safety().suspends);
+  private void markAmbiguous(Tables tables) {
+    tables.markedByFailover =
+        !tables.ambiguous && !(tables.isOfOlderEpoch() && has(Rule.NO_LOSS_KEEPS_RESTORED));
+    tables.ambiguous = true;
+    tables.revision++;
+    if (tables.dispatch == READY && !contract.repeats()) {
+      writeDispatch(tables, SUSPENDED, contract.safety().suspendReason);
     }
   }
 
   /** Returns whether a failover is the only cause of the job's ambiguity. */
-  boolean isClearedByNoDataLoss(Tables t) {
-    boolean isUnresolved = Arrays.asList(t.permits).contains(Permit.UNRESOLVED);
-    return t.markedByFailover
-        && t.ambiguous
+  boolean isClearedByNoDataLoss(Tables tables) {
+    boolean isUnresolved = Arrays.asList(tables.permits).contains(Permit.UNRESOLVED);
+    return tables.markedByFailover
+        && tables.ambiguous
         && !(isUnresolved && has(Rule.NO_LOSS_KEEPS_UNRESOLVED))
-        && !((t.confirmed || t.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
+        && !((tables.confirmed || tables.latePending) && has(Rule.NO_LOSS_KEEPS_EVIDENCE));
   }
 
-  void confirmNoDataLoss(Tables t) {
-    t.ambiguous = false;
-    t.markedByFailover = false;
-    t.windowPassed = false;
-    t.revision++;
-    if (t.dispatch == SUSPENDED && t.reason != Reason.CONTRACT_UNAVAILABLE) {
-      decide(t, true);
+  void confirmNoDataLoss(Tables tables) {
+    tables.ambiguous = false;
+    tables.markedByFailover = false;
+    tables.windowPassed = false;
+    tables.revision++;
+    if (tables.dispatch == SUSPENDED && tables.reason != Reason.CONTRACT_UNAVAILABLE) {
+      resetAndTransition(tables, true);
     }
   }
 
-  boolean mayReschedule(Tables t) {
-    return t.dispatch == READY && !t.isOfOlderEpoch() && !t.deadlinePassed;
+  boolean mayReschedule(Tables tables) {
+    return tables.dispatch == READY && !tables.isOfOlderEpoch() && !tables.deadlinePassed;
   }
 
   /** Sets a start time in the future. */
-  void reschedule(Tables t) {
-    t.hasStartTime = true;
-    t.beforeStartTime = true;
-    decide(t, true);
+  void reschedule(Tables tables) {
+    tables.hasStartTime = true;
+    tables.beforeStartTime = true;
+    resetAndTransition(tables, true);
   }
 
-  boolean mayCancel(Tables t) {
-    return t.dispatch != ABSENT;
+  boolean mayCancel(Tables tables) {
+    return tables.dispatch != ABSENT;
   }
 
-  void cancel(Tables t) {
-    t.cancelRequested = true;
-    moveToActiveEpoch(t, true);
-    if (t.dispatch == LEASED || t.reason == Reason.AWAITING_OUTCOME) {
-      t.revision++;
+  void cancel(Tables tables) {
+    tables.cancelRequested = true;
+    moveToActiveEpoch(tables, true);
+    if (tables.dispatch == LEASED || tables.reason == Reason.AWAITING_OUTCOME) {
+      tables.revision++;
     } else {
-      decide(t, false);
+      resetAndTransition(tables, false);
     }
   }
 
-  void disableScope(Tables t) {
-    t.scopeDisabled = true;
-    if (t.confirmed) {
+  void disableScope(Tables tables) {
+    tables.scopeDisabled = true;
+    if (tables.confirmed) {
       return;
     }
-    if (t.dispatch == LEASED) {
-      t.permits[t.generation] = lostPermit(t);
-      t.ambiguous = t.permits[t.generation] == Permit.UNRESOLVED;
+    if (tables.dispatch == LEASED) {
+      tables.permits[tables.generation] = lostPermit(tables);
+      tables.ambiguous = tables.permits[tables.generation] == Permit.UNRESOLVED;
     }
-    if ((t.dispatch == READY || t.dispatch == LEASED) && has(Rule.DISABLING_SUSPENDS)) {
-      writeDispatch(t, SUSPENDED, Reason.SCOPE_DISABLED);
+    if ((tables.dispatch == READY || tables.dispatch == LEASED) && has(Rule.DISABLING_SUSPENDS)) {
+      writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
     }
   }
 
-  boolean mayRelease(Tables t) {
-    return !t.scopeDisabled
-        && t.dispatch != ABSENT
-        && (t.isOfOlderEpoch() || t.reason == Reason.CONTRACT_UNAVAILABLE);
+  boolean mayRelease(Tables tables) {
+    return !tables.scopeDisabled
+        && tables.dispatch != ABSENT
+        && (tables.isOfOlderEpoch() || tables.reason == Reason.CONTRACT_UNAVAILABLE);
   }
 
   /**
@@ -287,136 +293,143 @@ final class Transitions {
    *
    * @param isRestored whether the store was restored and may have lost an effect
    */
-  void release(Tables t, boolean isRestored) {
-    moveToActiveEpoch(t, isRestored);
-    if (t.dispatch == READY || t.reason == Reason.CONTRACT_UNAVAILABLE) {
-      decide(t, true);
+  void release(Tables tables, boolean isRestored) {
+    moveToActiveEpoch(tables, isRestored);
+    if (tables.dispatch == READY || tables.reason == Reason.CONTRACT_UNAVAILABLE) {
+      resetAndTransition(tables, true);
     } else {
-      t.revision++;
+      tables.revision++;
     }
   }
 
   /** Returns whether the job can be resolved. */
-  boolean mayResolve(Tables t) {
-    return isAmbiguous(t) && (t.dispatch == SUSPENDED || t.dispatch == READY);
+  boolean mayResolve(Tables tables) {
+    return isAmbiguous(tables) && (tables.dispatch == SUSPENDED || tables.dispatch == READY);
   }
 
   /** Records the effect on the last unresolved permit, or on a new one. */
-  void resolveApplied(Tables t) {
-    int g = t.generation;
-    while (g > 0 && t.permits[g] != Permit.UNRESOLVED) {
+  void resolveApplied(Tables tables) {
+    int g = tables.generation;
+    while (g > 0 && tables.permits[g] != Permit.UNRESOLVED) {
       g--;
     }
-    t.permits[g > 0 ? g : t.generation + 1] = Permit.APPLIED;
-    removeDispatch(t);
+    tables.permits[g > 0 ? g : tables.generation + 1] = Permit.APPLIED;
+    removeDispatch(tables);
   }
 
   /** Records that the effect did not happen and can no longer happen. */
-  void resolveNotApplied(Tables t) {
-    t.windowPassed = false;
-    settleAllAsNoEffect(t);
-    t.dispatchEpoch = t.epoch;
-    if (contract.safety() == Safety.MANUAL_RESOLUTION && !t.scopeDisabled && !t.cancelRequested) {
-      t.decodeFailures = 0;
-      writeDispatch(t, SUSPENDED, Reason.MANUAL_RESOLUTION);
+  void resolveNotApplied(Tables tables) {
+    tables.windowPassed = false;
+    settleAllAsNoEffect(tables);
+    tables.dispatchEpoch = tables.epoch;
+    if (contract.safety() == Safety.MANUAL_RESOLUTION
+        && !tables.scopeDisabled
+        && !tables.cancelRequested) {
+      tables.decodeFailures = 0;
+      writeDispatch(tables, SUSPENDED, Reason.MANUAL_RESOLUTION);
     } else {
-      decide(t, true);
+      resetAndTransition(tables, true);
     }
   }
 
-  boolean mayRetry(Tables t) {
+  boolean mayRetry(Tables tables) {
     boolean isOpen =
-        t.dispatch == READY || (t.dispatch == SUSPENDED && t.reason != Reason.AWAITING_OUTCOME);
+        tables.dispatch == READY
+            || (tables.dispatch == SUSPENDED && tables.reason != Reason.AWAITING_OUTCOME);
     boolean isRepeatable = contract.repeats() || !has(Rule.RETRY_ONLY_IF_SAFE);
-    return !t.scopeDisabled
-        && !t.deadlinePassed
-        && !missesWindow(t)
-        && !(t.confirmed && has(Rule.SUCCESS_REFUSES_RETRY))
-        && (t.isFailedOrCanceled()
-            || (isOpen && !t.cancelRequested && (isRepeatable || !isAmbiguous(t))));
+    return !tables.scopeDisabled
+        && !tables.deadlinePassed
+        && !missesWindow(tables)
+        && !(tables.confirmed && has(Rule.SUCCESS_REFUSES_RETRY))
+        && (tables.isFailedOrCanceled()
+            || (isOpen && !tables.cancelRequested && (isRepeatable || !isAmbiguous(tables))));
   }
 
   /** Grants one additional attempt. */
-  void retry(Tables t) {
-    t.hasStartTime &= t.dispatch != READY || t.isOfOlderEpoch();
-    if (t.isFailedOrCanceled()) {
-      t.ambiguous =
-          (t.markedByFailover && has(Rule.FAILOVER_MARKS_RETRIED_JOBS))
-              || (t.latePending && has(Rule.RETRY_AFTER_PENDING_IS_AMBIGUOUS));
-      t.work = Work.ENQUEUED;
-      t.attempt = t.lastAttempt;
-      t.keyRejected = false;
-      t.generation = has(Rule.RETRY_KEEPS_GENERATION) ? t.lastPermit() + 1 : 0;
+  void retry(Tables tables) {
+    tables.hasStartTime &= tables.dispatch != READY || tables.isOfOlderEpoch();
+    if (tables.isFailedOrCanceled()) {
+      tables.ambiguous =
+          (tables.markedByFailover && has(Rule.FAILOVER_MARKS_RETRIED_JOBS))
+              || (tables.latePending && has(Rule.RETRY_AFTER_PENDING_IS_AMBIGUOUS));
+      tables.work = Work.ENQUEUED;
+      tables.attempt = tables.lastAttempt;
+      tables.keyRejected = false;
+      tables.generation = has(Rule.RETRY_KEEPS_GENERATION) ? tables.lastPermit() + 1 : 0;
     }
-    moveToActiveEpoch(t, true);
-    t.attempt = Math.min(t.attempt, contract.attempts() - 1);
+    moveToActiveEpoch(tables, true);
+    tables.attempt = Math.min(tables.attempt, contract.attempts() - 1);
     if (has(Rule.RETRY_ONLY_IF_SAFE)) {
-      decide(t, true);
+      resetAndTransition(tables, true);
     } else {
-      writeDispatch(t, READY, Reason.NONE);
+      writeDispatch(tables, READY, Reason.NONE);
     }
   }
 
   /** Moves the job to the active epoch. */
-  private void moveToActiveEpoch(Tables t, boolean isRestored) {
-    t.ambiguous |= isRestored && t.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS);
-    t.dispatchEpoch = t.epoch;
+  private void moveToActiveEpoch(Tables tables, boolean isRestored) {
+    tables.ambiguous |= isRestored && tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS);
+    tables.dispatchEpoch = tables.epoch;
   }
 
   /** Returns whether the job may have had an effect with an ambiguous outcome. */
-  private boolean isAmbiguous(Tables t) {
-    return t.ambiguous || (t.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));
+  private boolean isAmbiguous(Tables tables) {
+    return tables.ambiguous || (tables.isOfOlderEpoch() && has(Rule.RESTORED_IS_AMBIGUOUS));
   }
 
-  private void decide(Tables t, boolean wantsRetry) {
-    t.decodeFailures = 0;
-    applyTransition(t, wantsRetry);
+  private void resetAndTransition(Tables tables, boolean wantsRetry) {
+    tables.decodeFailures = 0;
+    applyTransition(tables, wantsRetry);
   }
 
   /** Applies the first matching transition of protocol section 5. */
-  private void applyTransition(Tables t, boolean wantsRetry) {
-    boolean canRetry = t.attempt < contract.attempts() && !t.deadlinePassed && !t.cancelRequested;
-    boolean isSafe = !t.ambiguous || contract.repeats() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
-    if (t.scopeDisabled && !t.cancelRequested) {
-      writeDispatch(t, SUSPENDED, Reason.SCOPE_DISABLED);
-    } else if (t.decodeFailures >= MAX_DECODE_FAILURES && !t.cancelRequested) {
-      writeDispatch(t, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
-    } else if (missesWindow(t)) {
-      writeDispatch(t, SUSPENDED, Reason.RECONCILIATION_REQUIRED);
+  private void applyTransition(Tables tables, boolean wantsRetry) {
+    boolean canRetry =
+        tables.attempt < contract.attempts() && !tables.deadlinePassed && !tables.cancelRequested;
+    boolean isSafe = !tables.ambiguous || contract.repeats() || !has(Rule.AMBIGUOUS_IS_SUSPENDED);
+    if (tables.scopeDisabled && !tables.cancelRequested) {
+      writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
+    } else if (tables.decodeFailures >= MAX_DECODE_FAILURES && !tables.cancelRequested) {
+      writeDispatch(tables, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
+    } else if (missesWindow(tables)) {
+      writeDispatch(tables, SUSPENDED, Reason.RECONCILIATION_REQUIRED);
     } else if (wantsRetry && canRetry && isSafe) {
-      writeDispatch(t, READY, Reason.NONE);
-    } else if (t.ambiguous) {
-      writeDispatch(t, SUSPENDED, contract.safety().suspends);
+      writeDispatch(tables, READY, Reason.NONE);
+    } else if (tables.ambiguous) {
+      writeDispatch(tables, SUSPENDED, contract.safety().suspendReason);
     } else {
-      t.work = t.cancelRequested ? Work.CANCELED : Work.FAILED;
-      removeDispatch(t);
+      tables.work = tables.cancelRequested ? Work.CANCELED : Work.FAILED;
+      removeDispatch(tables);
     }
   }
 
-  private void writeDispatch(Tables t, Dispatch state, Reason reason) {
-    t.hasStartTime &= state != SUSPENDED || has(Rule.SUSPENSION_KEEPS_START_TIME);
-    t.dispatch = state;
-    t.reason = reason;
-    t.leaseExpired = false;
-    t.revision++;
+  private void writeDispatch(Tables tables, Dispatch state, Reason reason) {
+    tables.hasStartTime &= state != SUSPENDED || has(Rule.SUSPENSION_KEEPS_START_TIME);
+    tables.dispatch = state;
+    tables.reason = reason;
+    tables.leaseExpired = false;
+    tables.revision++;
   }
 
-  private void removeDispatch(Tables t) {
-    writeDispatch(t, ABSENT, Reason.NONE);
-    t.generation = 0;
-    t.attempt = 0;
-    t.lost = 0;
-    t.decodeFailures = 0;
-    t.cancelRequested = false;
-    t.confirmed = false;
-    t.latePending = false;
-    t.markedByFailover = false;
-    t.hasStartTime &= has(Rule.CANCELLATION_KEEPS_START_TIME);
-    t.ambiguous = false;
+  private void removeDispatch(Tables tables) {
+    writeDispatch(tables, ABSENT, Reason.NONE);
+    tables.generation = 0;
+    tables.attempt = 0;
+    tables.lost = 0;
+    tables.decodeFailures = 0;
+    tables.cancelRequested = false;
+    tables.confirmed = false;
+    tables.latePending = false;
+    tables.markedByFailover = false;
+    tables.hasStartTime &= has(Rule.CANCELLATION_KEEPS_START_TIME);
+    tables.ambiguous = false;
   }
 
-  private boolean missesWindow(Tables t) {
-    return t.ambiguous && t.windowPassed && !t.windowIsTooLong && has(Rule.REPEAT_WITHIN_WINDOW);
+  private boolean missesWindow(Tables tables) {
+    return tables.ambiguous
+        && tables.windowPassed
+        && !tables.windowIsTooLong
+        && has(Rule.REPEAT_WITHIN_WINDOW);
   }
 
   private boolean has(Rule rule) {

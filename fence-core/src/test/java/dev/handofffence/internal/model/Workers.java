@@ -15,94 +15,98 @@ final class Workers extends Steps {
 
   @Override
   void generate() {
-    for (int i = 0; i < State.WORKERS; i++) {
-      switch (s.actors[i].step) {
+    for (int workerId = 0; workerId < State.WORKERS; workerId++) {
+      switch (s.actors[workerId].step) {
         case CLAIMED -> {
-          start(i);
-          releaseClaim(i);
+          start(workerId);
+          releaseClaim(workerId);
         }
-        case IN_HANDOFF -> decideHandoff(i);
-        case COMMIT_UNKNOWN -> verifyCommit(i);
-        case PREPARED -> send(i);
-        case RETURNED -> report(i);
+        case IN_HANDOFF -> decideHandoff(workerId);
+        case COMMIT_UNKNOWN -> verifyCommit(workerId);
+        case PREPARED -> send(workerId);
+        case RETURNED -> report(workerId);
         default -> {
-          claim(i);
-          settleOverdue(i);
+          claim(workerId);
+          settleOverdue(workerId);
         }
       }
     }
   }
 
-  private void claim(int i) {
+  private void claim(int workerId) {
     // Without this rule, the worker may have read the epoch before the rotation.
-    boolean isActiveEpoch = isActiveEpoch(i) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
+    boolean isActiveEpoch = isActiveEpoch(workerId) || !has(Rule.EPOCH_IS_READ_UNDER_ITS_LOCK);
     transact(
-        i,
+        workerId,
         Transaction.CLAIM,
         "claims the job",
-        isActiveEpoch && transitions.mayClaim(s.now, s.actors[i].epoch) && s.now.hasClaimsLeft(),
-        (n, self) -> {
-          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
-          n.expect(!n.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
-          n.expect(!n.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
-          n.expect(!n.now.beforeStartTime || n.wasStartedEarly, Invariant.CLAIMED_ONLY_WHEN_DUE);
-          transitions.claim(n.now);
+        isActiveEpoch
+            && transitions.mayClaim(s.now, s.actors[workerId].epoch)
+            && s.now.hasClaimsLeft(),
+        (next, self) -> {
+          next.expect(self.epoch == next.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+          next.expect(!next.ackedCancel, Invariant.CANCELED_IS_NOT_CLAIMED);
+          next.expect(!next.now.deadlinePassed, Invariant.CLAIMED_ONLY_WHEN_DUE);
+          next.expect(
+              !next.now.beforeStartTime || next.wasStartedEarly, Invariant.CLAIMED_ONLY_WHEN_DUE);
+          transitions.claim(next.now);
           if (!setup.has(Feature.FENCE)
               && setup.contract().safety() != Contract.Safety.IDEMPOTENT) {
-            n.now.ledger |= 1 << n.now.generation; // the handoff is not a separate step
+            next.now.ledger |= 1 << next.now.generation; // the handoff is not a separate step
           }
         },
-        (n, self) -> {
-          int given = 1 << n.now.generation;
-          n.expect((n.ackedGenerations & given) == 0, Invariant.GENERATION_IS_USED_ONCE);
-          n.ackedGenerations |= given;
-          claims(self, n.now.generation);
+        (next, self) -> {
+          int generationBit = 1 << next.now.generation;
+          next.expect(
+              (next.ackedGenerations & generationBit) == 0, Invariant.GENERATION_IS_USED_ONCE);
+          next.ackedGenerations |= generationBit;
+          assignClaim(self, next.now.generation);
         },
-        (n, self) -> {
+        (next, self) -> {
           if (!has(Rule.PERMIT_IS_CONFIRMED)) {
-            claims(self, n.now.generation + (n.now.dispatch == Dispatch.LEASED ? 0 : 1));
+            assignClaim(self, next.now.generation + (next.now.dispatch == Dispatch.LEASED ? 0 : 1));
           }
         });
   }
 
-  private static void claims(Actor worker, int generation) {
+  private static void assignClaim(Actor worker, int generation) {
     worker.generation = generation;
     worker.step = Step.CLAIMED;
   }
 
-  private void settleOverdue(int i) {
+  private void settleOverdue(int workerId) {
     if (!has(Rule.RECORD_IS_READ_AFTER_LOCK)
         && s.now.dispatch == Dispatch.LEASED
         && !s.now.hasHandoff()) {
-      step(i, "finds no handoff record", (n, self) -> self.sawNoRecord = true);
+      step(workerId, "finds no handoff record", (next, self) -> self.sawNoRecord = true);
     }
     transact(
-        i,
+        workerId,
         Transaction.RECOVER_OVERDUE,
         "recovers the overdue job",
-        isActiveEpoch(i) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
-        (n, self) -> {
-          n.expect(self.epoch == n.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
+        isActiveEpoch(workerId) && transitions.isOverdue(s.now) && has(Rule.OVERDUE_IS_SETTLED),
+        (next, self) -> {
+          next.expect(self.epoch == next.now.epoch, Invariant.OLD_EPOCH_WRITES_NOTHING);
           boolean mayHaveSent =
-              n.now.ambiguous
-                  || n.now.hasHandoff()
+              next.now.ambiguous
+                  || next.now.hasHandoff()
                   || setup.contract().safety() == Contract.Safety.IDEMPOTENT;
-          int records = n.now.ledger;
-          n.now.ledger = self.sawNoRecord ? 0 : records;
-          transitions.settleOverdue(n.now);
-          n.now.ledger = records;
-          n.expect(mayHaveSent || !n.now.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
+          int records = next.now.ledger;
+          next.now.ledger = self.sawNoRecord ? 0 : records;
+          transitions.settleOverdue(next.now);
+          next.now.ledger = records;
+          next.expect(mayHaveSent || !next.now.ambiguous, Invariant.AMBIGUITY_HAS_A_CAUSE);
         });
   }
 
-  private void start(int i) {
+  private void start(int workerId) {
     if (!setup.has(Feature.FENCE)) {
-      send(i);
-    } else if (tryLock(i, Transaction.HANDOFF)) {
-      if (isActiveEpoch(i) && mayHandOff(s.actors[i]) && isInTime()) {
-        step(i, "starts, and its handoff locks the rows", runs(Step.IN_HANDOFF));
+      send(workerId);
+    } else if (tryLock(workerId, Transaction.HANDOFF)) {
+      if (isActiveEpoch(workerId) && mayHandOff(s.actors[workerId]) && isInTime()) {
+        step(workerId, "starts, and its handoff locks the rows", advanceTo(Step.IN_HANDOFF));
       } else {
-        step(i, "starts, and the fence refuses", ends(Exit.RETRY));
+        step(workerId, "starts, and the fence refuses", exitWith(Exit.RETRY));
       }
     }
   }
@@ -117,164 +121,177 @@ final class Workers extends Steps {
     return (!s.now.leaseExpired && !s.now.deadlinePassed) || !has(Rule.HANDOFF_CHECKS_TIME);
   }
 
-  private void decideHandoff(int i) {
+  private void decideHandoff(int workerId) {
     if (!isInTime()) {
-      step(i, "is refused after the callback", ends(Exit.RETRY));
+      step(workerId, "is refused after the callback", exitWith(Exit.RETRY));
       return;
     }
     commit(
-        i,
+        workerId,
         Transaction.HANDOFF,
         "commits its handoff",
-        (n, self) -> {
-          n.expect(n.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
-          n.expect(
-              setup.contract().repeats() ? n.reportedSuccesses == 0 : !n.hasEvidence,
+        (next, self) -> {
+          next.expect(next.now.allowsEffect(self), Invariant.HANDOFF_IS_CURRENT);
+          next.expect(
+              setup.contract().repeats() ? next.reportedSuccesses == 0 : !next.hasEvidence,
               Invariant.NO_HANDOFF_AFTER_EVIDENCE);
-          n.now.ledger |= 1 << self.generation;
+          next.now.ledger |= 1 << self.generation;
         },
-        runs(Step.PREPARED),
-        runs(Step.COMMIT_UNKNOWN));
+        advanceTo(Step.PREPARED),
+        advanceTo(Step.COMMIT_UNKNOWN));
   }
 
-  private void verifyCommit(int i) {
-    Actor a = s.actors[i];
-    step(i, "cannot tell whether its handoff committed", ends(Exit.UNKNOWN));
+  private void verifyCommit(int workerId) {
+    Actor worker = s.actors[workerId];
+    step(workerId, "cannot tell whether its handoff committed", exitWith(Exit.UNKNOWN));
     // Another transaction may have reused the id of a lost one.
-    if (s.now.isInLedger(a) || (a.isForgotten && !has(Rule.COMMIT_IS_VERIFIED))) {
-      step(i, "learns that its handoff committed", runs(Step.PREPARED));
+    if (s.now.isInLedger(worker) || (worker.isForgotten && !has(Rule.COMMIT_IS_VERIFIED))) {
+      step(workerId, "learns that its handoff committed", advanceTo(Step.PREPARED));
     }
   }
 
-  private void send(int i) {
-    step(i, "sends, and the effect happens", (n, self) -> effect(n, self, Exit.SUCCEEDED));
+  private void send(int workerId) {
+    step(
+        workerId,
+        "sends, and the effect happens",
+        (next, self) -> applyEffect(next, self, Exit.SUCCEEDED));
     fault(
-        i,
+        workerId,
         "sends, and the effect happens",
         ", but the response is pending",
-        (n, self) -> effect(n, self, Exit.PENDING));
+        (next, self) -> applyEffect(next, self, Exit.PENDING));
     if (!has(Rule.EXIT_IS_CHECKED)) {
-      step(i, "sends, and returns that nothing was sent", (n, self) -> effect(n, self, Exit.RETRY));
+      step(
+          workerId,
+          "sends, and returns that nothing was sent",
+          (next, self) -> applyEffect(next, self, Exit.RETRY));
     }
-    step(i, "sends, and the provider refuses", ends(Exit.NO_EFFECT));
+    step(workerId, "sends, and the provider refuses", exitWith(Exit.NO_EFFECT));
     fault(
-        i,
+        workerId,
         "sends, and the effect happens",
         ", but the response is lost",
-        (n, self) -> effect(n, self, Exit.UNKNOWN));
-    fault(i, "sends, but nothing arrives", "", ends(Exit.UNKNOWN));
+        (next, self) -> applyEffect(next, self, Exit.UNKNOWN));
+    fault(workerId, "sends, but nothing arrives", "", exitWith(Exit.UNKNOWN));
   }
 
-  private void effect(State n, Actor self, Exit exit) {
+  private void applyEffect(State next, Actor self, Exit exit) {
     if (!self.isLost) {
-      Permit permit = n.now.permits[self.generation];
-      n.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
-      n.expect(permit != Permit.NO_EFFECT || n.hasMistake, Invariant.NO_EFFECT_IS_ACCURATE);
-      n.expect(
-          n.now.isInLedger(self) || self.lostRecord || !setup.has(Feature.FENCE),
+      Permit permit = next.now.permits[self.generation];
+      next.expect(permit != Permit.ABSENT, Invariant.PERMIT_BEFORE_EFFECT);
+      next.expect(permit != Permit.NO_EFFECT || next.hasMistake, Invariant.NO_EFFECT_IS_ACCURATE);
+      next.expect(
+          next.now.isInLedger(self) || self.lostRecord || !setup.has(Feature.FENCE),
           Invariant.EFFECT_HAS_COMMITTED_HANDOFF);
     }
-    boolean isDeduplicated = setup.contract().repeats() && !n.now.windowPassed;
-    n.expect(n.effects == 0 || isDeduplicated || n.hasMistake, Invariant.NO_SECOND_EFFECT);
-    n.effects = Math.min(2, n.effects + 1);
-    ends(exit).on(n, self);
+    boolean isDeduplicated = setup.contract().repeats() && !next.now.windowPassed;
+    next.expect(next.effects == 0 || isDeduplicated || next.hasMistake, Invariant.NO_SECOND_EFFECT);
+    next.effects = Math.min(2, next.effects + 1);
+    exitWith(exit).on(next, self);
   }
 
-  private static Change runs(Step to) {
-    return (n, self) -> {
-      n.hasStarted = true;
+  private static Change advanceTo(Step to) {
+    return (next, self) -> {
+      next.hasStarted = true;
       self.step = to;
     };
   }
 
-  private static Change ends(Exit exit) {
-    return (n, self) -> {
-      n.hasStarted = true;
+  private static Change exitWith(Exit exit) {
+    return (next, self) -> {
+      next.hasStarted = true;
       self.exit = exit;
       self.step = Step.RETURNED;
     };
   }
 
-  private void report(int i) {
-    Actor a = s.actors[i];
-    Exit exit = a.exit;
-    if (a.hasReported && !holdsClaim(a)) {
-      step(i, "repeats its outcome, which changes nothing", (n, self) -> self.resetToIdle());
-    } else if (!isActiveEpoch(i) && !exit.isEvidence()) {
-      step(i, "cannot record its outcome after the rotation", (n, self) -> self.resetToIdle());
-    } else if ((isActiveEpoch(i) && holdsClaim(a)) || a.unlockedRead != null) {
+  private void report(int workerId) {
+    Actor worker = s.actors[workerId];
+    Exit exit = worker.exit;
+    if (worker.hasReported && !holdsClaim(worker)) {
+      step(
+          workerId,
+          "repeats its outcome, which changes nothing",
+          (next, self) -> self.resetToIdle());
+    } else if (!isActiveEpoch(workerId) && !exit.isEvidence()) {
+      step(
+          workerId,
+          "cannot record its outcome after the rotation",
+          (next, self) -> self.resetToIdle());
+    } else if ((isActiveEpoch(workerId) && holdsClaim(worker)) || worker.unlockedRead != null) {
       transact(
-          i,
+          workerId,
           Transaction.RECORD_OUTCOME,
           exit.text,
           true,
-          (n, self) -> end(n, self, exit),
-          (n, self) -> {
-            n.ackedOutcome |= n.now.isFinished();
+          (next, self) -> end(next, self, exit),
+          (next, self) -> {
+            next.ackedOutcome |= next.now.isFinished();
             self.resetToIdle();
           },
-          (n, self) -> self.unlockedRead = null);
-    } else if (!exit.isEvidence() || tryLock(i, Transaction.RECORD_OUTCOME)) {
-      step(i, exit.text + " after its claim has ended", this::reportLate);
+          (next, self) -> self.unlockedRead = null);
+    } else if (!exit.isEvidence() || tryLock(workerId, Transaction.RECORD_OUTCOME)) {
+      step(workerId, exit.text + " after its claim has ended", this::reportLate);
     }
   }
 
-  private void reportLate(State n, Actor self) {
+  private void reportLate(State next, Actor self) {
     boolean isDiscarded =
         (self.exit == Exit.SUCCEEDED && !has(Rule.LATE_SUCCESS_COUNTS))
-            || (self.epoch != n.now.epoch && !has(Rule.OLD_EPOCH_REPORTS_EVIDENCE));
+            || (self.epoch != next.now.epoch && !has(Rule.OLD_EPOCH_REPORTS_EVIDENCE));
     if (!isDiscarded) {
-      transitions.reportLate(n.now, self.generation, self.exit);
-      n.flush();
+      transitions.reportLate(next.now, self.generation, self.exit);
+      next.flush();
     }
-    countEvidence(n, self, self.exit);
+    countEvidence(next, self, self.exit);
     self.resetToIdle();
   }
 
-  private void countEvidence(State n, Actor self, Exit exit) {
+  private void countEvidence(State next, Actor self, Exit exit) {
     if (exit.isEvidence()) {
       self.hasReported = true;
-      n.hasEvidence = true;
-      n.reportedSuccesses = Math.min(2, n.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));
-      n.expect(
-          n.reportedSuccesses < 2 || setup.contract().repeats() || n.now.conflict,
+      next.hasEvidence = true;
+      next.reportedSuccesses =
+          Math.min(2, next.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));
+      next.expect(
+          next.reportedSuccesses < 2 || setup.contract().repeats() || next.now.conflict,
           Invariant.CONTRADICTION_IS_REPORTED);
     }
   }
 
-  private void releaseClaim(int i) {
+  private void releaseClaim(int workerId) {
     Change after =
-        (n, self) -> {
+        (next, self) -> {
           if (has(Rule.RELEASE_IS_FINAL)) {
             self.resetToIdle();
           }
         };
-    boolean isAllowed = isActiveEpoch(i) && holdsClaim(s.actors[i]);
+    boolean isAllowed = isActiveEpoch(workerId) && holdsClaim(s.actors[workerId]);
     transact(
-        i,
+        workerId,
         Transaction.RELEASE_CLAIM,
         Exit.CLAIM_RELEASED.text,
         isAllowed,
-        (n, self) -> end(n, self, Exit.CLAIM_RELEASED),
+        (next, self) -> end(next, self, Exit.CLAIM_RELEASED),
         after,
         after);
     transact(
-        i,
+        workerId,
         Transaction.RELEASE_CLAIM,
         Exit.UNAVAILABLE.text,
         isAllowed && setup.has(Feature.COMMANDS),
-        (n, self) -> {
-          n.now.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
-          end(n, self, Exit.UNAVAILABLE);
+        (next, self) -> {
+          next.now.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
+          end(next, self, Exit.UNAVAILABLE);
         },
         after,
         after);
   }
 
-  private void end(State n, Actor self, Exit exit) {
-    n.expect(n.now.isLeasedTo(self) && !self.isLost, Invariant.STALE_CLAIM_CHANGES_NOTHING);
-    transitions.end(n.now, exit);
-    countEvidence(n, self, exit);
+  private void end(State next, Actor self, Exit exit) {
+    next.expect(next.now.isLeasedTo(self) && !self.isLost, Invariant.STALE_CLAIM_CHANGES_NOTHING);
+    transitions.end(next.now, exit);
+    countEvidence(next, self, exit);
   }
 
   /** Whether the worker finds its claim in the dispatch row. */
@@ -283,7 +300,7 @@ final class Workers extends Steps {
         || (s.now.dispatch == Dispatch.LEASED && !has(Rule.OUTCOME_MATCHES_CLAIM));
   }
 
-  private boolean isActiveEpoch(int i) {
-    return s.actors[i].epoch == s.now.epoch;
+  private boolean isActiveEpoch(int workerId) {
+    return s.actors[workerId].epoch == s.now.epoch;
   }
 }
