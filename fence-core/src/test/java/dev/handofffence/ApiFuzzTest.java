@@ -89,19 +89,20 @@ class ApiFuzzTest {
     add(UUID.class, new UUID(0, 0));
     add(Object.class, "payload", "\0", "\ud83d");
     add(WorkState.class, (Object[]) WorkState.values());
-    values(RetryPolicy.class, RetryPolicy.maxAttempts(3));
-    values(Limit.class, Limit.concurrency(1));
-    values(Provider.class, Provider.named("a"));
-    values(Evidence.class, Evidence.applied("receipt"));
+    addVariants(RetryPolicy.class, RetryPolicy.maxAttempts(3));
+    addVariants(Limit.class, Limit.concurrency(1));
+    addVariants(Provider.class, Provider.named("a"));
+    addVariants(Evidence.class, Evidence.applied("receipt"));
     add(WorkRequest.class, CONTRACT.request("new", "payload"));
-    values(WorkContract.class, CONTRACT);
-    values(WorkRequest.class, CONTRACT.request("new", "payload"));
+    addVariants(WorkContract.class, CONTRACT);
+    addVariants(WorkRequest.class, CONTRACT.request("new", "payload"));
     add(Schedule.CatchUp.class, (Object[]) Schedule.CatchUp.values());
     add(Schedule.Overlap.class, (Object[]) Schedule.Overlap.values());
-    values(Schedule.class, Schedule.cron("a", "30 2 * * *", "Europe/Berlin", CONTRACT, "payload"));
-    values(WorkFilter.class, WorkFilter.all());
-    values(AuditInfo.class, AuditInfo.reason("fuzzing"));
-    values(FlowTarget.class, FlowTarget.ofContract("a"));
+    addVariants(
+        Schedule.class, Schedule.cron("a", "30 2 * * *", "Europe/Berlin", CONTRACT, "payload"));
+    addVariants(WorkFilter.class, WorkFilter.all());
+    addVariants(AuditInfo.class, AuditInfo.reason("fuzzing"));
+    addVariants(FlowTarget.class, FlowTarget.ofContract("a"));
     add(RetentionPolicy.class, RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)));
     for (Object keyTtl : inputs.get(Duration.class)) {
       try {
@@ -160,7 +161,7 @@ class ApiFuzzTest {
     inputs.computeIfAbsent(type, unused -> new ArrayList<>()).addAll(List.of(values));
   }
 
-  private <T> void values(Class<T> type, T valid) {
+  private <T> void addVariants(Class<T> type, T valid) {
     add(type, valid);
     for (Object result : fuzz(type, valid, () -> {})) {
       if (type.isInstance(result) || result instanceof WorkRequest) {

@@ -189,8 +189,8 @@ class ApiMisuseTest {
           .worker(
               new Executor<>(
                   contract,
-                  given ->
-                      given
+                  context ->
+                      context
                           .handOff(tx -> true)
                           .thenSend(
                               key -> {
@@ -297,9 +297,9 @@ class ApiMisuseTest {
           .worker(
               new Executor<>(
                   contract,
-                  given ->
-                      given
-                          .handOff(tx -> Application.record(tx, given.id().toString()))
+                  context ->
+                      context
+                          .handOff(tx -> Application.record(tx, context.id().toString()))
                           .thenSend(
                               key -> {
                                 throw new IllegalStateException("no response");
@@ -315,11 +315,11 @@ class ApiMisuseTest {
   void handoffInFrameworkTransaction_isRejected() {
     TransactionRunner framework =
         new TransactionRunner() {
-          private final TransactionRunner own = application.jooqTransactions();
+          private final TransactionRunner delegate = application.jooqTransactions();
 
           @Override
           public <T> T inNewTransaction(TransactionalCallable<T> body) {
-            return own.inNewTransaction(body);
+            return delegate.inNewTransaction(body);
           }
 
           @Override
@@ -456,16 +456,16 @@ class ApiMisuseTest {
   void keyOfFailedJob_returnsFailedDuplicate() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
     application.queue().enqueueAndCommit(contract.request("pay-again", "a note"));
-    Executor<String, String> declining =
+    Executor<String, String> denying =
         new Executor<>(contract, work -> work.handOff(tx -> false).thenSend(application::send));
-    application.worker(declining).runOnce(1, Duration.ofMinutes(5));
+    application.worker(denying).runOnce(1, Duration.ofMinutes(5));
 
-    EnqueueResult again =
+    EnqueueResult duplicate =
         application.queue().enqueueAndCommit(contract.request("pay-again", "a note"));
-    application.worker(declining).runOnce(1, Duration.ofMinutes(5));
+    application.worker(denying).runOnce(1, Duration.ofMinutes(5));
 
-    assertThat(again.isDuplicate()).isTrue();
-    assertThat(again.state()).isEqualTo(WorkState.FAILED);
+    assertThat(duplicate.isDuplicate()).isTrue();
+    assertThat(duplicate.state()).isEqualTo(WorkState.FAILED);
     assertThat(application.sent).isEmpty();
   }
 
@@ -493,7 +493,7 @@ class ApiMisuseTest {
       boolean aborted = !tryEnqueue(locksFirst, contract);
       locksFirst.connection().rollback();
 
-      assertThat(aborted || !isDone(second)).as("one transaction was aborted").isTrue();
+      assertThat(aborted || !succeeds(second)).as("one transaction was aborted").isTrue();
     }
   }
 
@@ -506,7 +506,7 @@ class ApiMisuseTest {
     }
   }
 
-  private static boolean isDone(Background<Boolean> lock) {
+  private static boolean succeeds(Background<Boolean> lock) {
     try {
       return lock.result();
     } catch (Exception e) {

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class CallFailuresTest {
 
-  private static final AuditInfo FIXED = AuditInfo.reason("the bug is fixed");
+  private static final AuditInfo AUDIT = AuditInfo.reason("the bug is fixed");
 
   @AutoClose private static final Application APPLICATION = new Application();
 
@@ -235,12 +235,12 @@ class CallFailuresTest {
     store.change("completion_event", work, "due_at = now() + interval '15 minutes'");
     WorkFilter filter = WorkFilter.all().withContract(handler.contract.name());
     WorkFilter approved =
-        WorkFilter.exactly(operator.dryRun().retryCalls(filter, FIXED).preview().jobs());
-    assertThat(operator.retryCalls(WorkFilter.exactly(List.of()), FIXED).changed()).isZero();
+        WorkFilter.exactly(operator.dryRun().retryCalls(filter, AUDIT).preview().jobs());
+    assertThat(operator.retryCalls(WorkFilter.exactly(List.of()), AUDIT).changed()).isZero();
     run(worker);
     assertThat(operator.failingCalls(filter, 10)).hasSize(1);
     for (int i = 0; i < 2; i++) {
-      assertThat(operator.retryCalls(approved, FIXED.commandId("INC-1")).changed()).isEqualTo(1);
+      assertThat(operator.retryCalls(approved, AUDIT.commandId("INC-1")).changed()).isEqualTo(1);
     }
     run(worker);
 
@@ -261,7 +261,7 @@ class CallFailuresTest {
   @Test
   void callbackWithoutAWorker_isFailingOnceOverdue() {
     UUID work = store.enqueue(new Handler((tx, job) -> {}).contract);
-    operator.cancel(WorkFilter.byId(work), FIXED);
+    operator.cancel(WorkFilter.byId(work), AUDIT);
     assertThat(failing(work)).isEmpty();
 
     store.change("completion_event", work, "due_at = now() - interval '6 minutes'");
@@ -287,8 +287,8 @@ class CallFailuresTest {
             });
     String scope = Store.newScope();
     UUID work = store.enqueue(scope, handler.contract, request -> request);
-    operator.cancel(WorkFilter.byId(work), FIXED);
-    operator.disableScope(scope, FIXED);
+    operator.cancel(WorkFilter.byId(work), AUDIT);
+    operator.disableScope(scope, AUDIT);
 
     run(APPLICATION.worker(handler));
 
@@ -314,7 +314,7 @@ class CallFailuresTest {
     assertThat(errors(work)).singleElement().returns("503", WorkError::message);
     assertThat(failing(work)).singleElement().returns(ErrorSource.RECONCILER, FailingCall::source);
 
-    operator.retryCalls(WorkFilter.byId(work), FIXED);
+    operator.retryCalls(WorkFilter.byId(work), AUDIT);
     run(APPLICATION.worker(reconciler(contract, (job, token) -> Evidence.applied("sent"))));
 
     assertThat(store.history(work)).contains("reconciler_failed", "retry_call");
@@ -360,8 +360,8 @@ class CallFailuresTest {
   void dispatcherPoolOfOne_servesReconcilersAndCallbacks() {
     WorkContract<String, String> reconciled =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    UUID unknown = ambiguous(reconciled);
-    store.change("dispatch", unknown, "reconcile_at = now() + interval '1 day'");
+    UUID ambiguousJob = ambiguous(reconciled);
+    store.change("dispatch", ambiguousJob, "reconcile_at = now() + interval '1 day'");
     AtomicBoolean completed = new AtomicBoolean();
     Handler handler = new Handler((tx, job) -> completed.set(true));
     try (HikariDataSource dispatcher = pool(1)) {
@@ -373,8 +373,8 @@ class CallFailuresTest {
               .pollInterval(Duration.ofMillis(10), Duration.ofMillis(50))
               .start()) {
         until(() -> worker.health().state() == WorkerHealth.State.HEALTHY);
-        store.change("dispatch", unknown, "reconcile_at = now()");
-        until(() -> store.state(unknown).equals("succeeded"));
+        store.change("dispatch", ambiguousJob, "reconcile_at = now()");
+        until(() -> store.state(ambiguousJob).equals("succeeded"));
         store.enqueue(handler.contract);
         until(completed::get);
       }

@@ -139,7 +139,8 @@ class CancellationSourceTest {
     source.cancelAfter(Duration.ofMillis(100));
     await().atMost(Duration.ofMinutes(5)).until(source.token()::isCancelled);
 
-    closed.forEach((token, was) -> assertThat(token.isCancelled()).isEqualTo(was));
+    closed.forEach(
+        (token, wasCancelled) -> assertThat(token.isCancelled()).isEqualTo(wasCancelled));
   }
 
   @Test
@@ -175,13 +176,13 @@ class CancellationSourceTest {
 
   @Test
   void action_mayCloseItsOwnRegistration() {
-    CancellationToken.Registration[] own = new CancellationToken.Registration[1];
-    own[0] =
+    CancellationToken.Registration[] holder = new CancellationToken.Registration[1];
+    holder[0] =
         source
             .token()
             .onCancel(
                 () -> {
-                  own[0].close();
+                  holder[0].close();
                   runs.incrementAndGet();
                 });
     source.cancel();

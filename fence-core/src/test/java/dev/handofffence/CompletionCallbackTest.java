@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Timeout;
 class CompletionCallbackTest {
 
   /** Enough failures for a whole run, which may retry the callback on a slow machine. */
-  private static final int ALL = 1_000;
+  private static final int ALWAYS_FAIL = 1_000;
 
   private static Application application;
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
-  private final AtomicInteger failures = new AtomicInteger();
+  private final AtomicInteger remainingFailures = new AtomicInteger();
 
   @BeforeAll
   static void open() {
@@ -78,7 +78,7 @@ class CompletionCallbackTest {
                       .formatted(work.id(), completion.strip()));
             }
           });
-      if (failures.getAndDecrement() > 0) {
+      if (remainingFailures.getAndDecrement() > 0) {
         throw new IllegalStateException("the application's table is locked");
       }
     }
@@ -173,13 +173,13 @@ class CompletionCallbackTest {
     RecordingExecutor executor =
         new RecordingExecutor(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
     UUID work = application.store.enqueue(executor.contract);
-    failures.set(ALL);
+    remainingFailures.set(ALWAYS_FAIL);
 
     run(executor);
     int failed = calls.size();
     assertThat(failed).isPositive();
     assertThat(completions(work)).isEmpty();
-    failures.set(0);
+    remainingFailures.set(0);
     rescheduleEvents("0");
     run(executor);
     run(executor);
@@ -211,9 +211,9 @@ class CompletionCallbackTest {
         new RecordingExecutor(
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
     UUID work = application.store.enqueue(executor.contract);
-    failures.set(ALL);
+    remainingFailures.set(ALWAYS_FAIL);
     run(executor);
-    failures.set(0);
+    remainingFailures.set(0);
     rescheduleEvents("1 day");
 
     executor.exit = WorkExit.succeeded("sent");
@@ -265,11 +265,11 @@ class CompletionCallbackTest {
             super.onCompletion(tx, work);
           }
         };
-    failures.set(ALL);
+    remainingFailures.set(ALWAYS_FAIL);
     enqueue(executor, request -> executor.contract.request("chained", "a note"));
 
     run(executor);
-    failures.set(0);
+    remainingFailures.set(0);
     assertThat(application.queue().find(next, "after-chained")).isEmpty();
     rescheduleEvents("0");
     run(executor);
@@ -295,10 +295,10 @@ class CompletionCallbackTest {
   }
 
   /** Reschedules pending completion events. */
-  private static void rescheduleEvents(String after) {
+  private static void rescheduleEvents(String delay) {
     application.store.database.execute(
         "UPDATE durable.completion_event SET due_at = clock_timestamp() + interval '%s'"
-            .formatted(after));
+            .formatted(delay));
   }
 
   /** Returns the rows committed by the job's completion callbacks. */

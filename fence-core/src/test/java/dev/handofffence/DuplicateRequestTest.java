@@ -33,20 +33,20 @@ class DuplicateRequestTest {
 
   static Stream<WorkRequest<?, ?>> repetitions() {
     Duration hour = Duration.ofHours(1);
-    WorkRequest<String, String> same = same(SEND);
+    WorkRequest<String, String> request = duplicateRequest(SEND);
     return Stream.of(
-        same,
-        same.priority(9),
-        same.delay(Duration.ofMinutes(1)),
-        same.deadline(Instant.parse("2999-01-01T00:00:00Z")),
-        same.deadline(Instant.parse("2001-01-01T00:00:00Z")),
-        same.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(hour)),
-        same.header("trace", "another"),
-        same(SEND.retryPolicy(RetryPolicy.maxAttempts(30))),
-        same(SEND.timeout(hour.multipliedBy(2)).leaseDuration(Duration.ofMinutes(2))),
-        same(SEND.notifyOnCompletion()),
-        same(SEND.version(2)),
-        same(
+        request,
+        request.priority(9),
+        request.delay(Duration.ofMinutes(1)),
+        request.deadline(Instant.parse("2999-01-01T00:00:00Z")),
+        request.deadline(Instant.parse("2001-01-01T00:00:00Z")),
+        request.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(hour)),
+        request.header("trace", "another"),
+        duplicateRequest(SEND.retryPolicy(RetryPolicy.maxAttempts(30))),
+        duplicateRequest(SEND.timeout(hour.multipliedBy(2)).leaseDuration(Duration.ofMinutes(2))),
+        duplicateRequest(SEND.notifyOnCompletion()),
+        duplicateRequest(SEND.version(2)),
+        duplicateRequest(
             WorkContract.of(
                 SEND.name(),
                 SEND.payloadCodec(),
@@ -54,26 +54,27 @@ class DuplicateRequestTest {
                 ProviderSafety.MANUAL_RESOLUTION)));
   }
 
-  private static WorkRequest<String, String> same(WorkContract<String, String> contract) {
+  private static WorkRequest<String, String> duplicateRequest(
+      WorkContract<String, String> contract) {
     return contract.request("k1", "one");
   }
 
   @ParameterizedTest
   @MethodSource("repetitions")
-  void differentOptions_areStillADuplicate(WorkRequest<?, ?> again) {
+  void differentOptions_areStillADuplicate(WorkRequest<?, ?> duplicate) {
     String before = fixture.contents();
 
-    assertThat(enqueue(again)).matches(duplicateOf(first));
+    assertThat(enqueue(duplicate)).matches(duplicateOf(first));
     assertThat(fixture.contents()).as("nothing is written").isEqualTo(before);
   }
 
   @Test
   void equalPayloadInAnotherOrder_isADuplicate() {
-    Set<String> backwards = new TreeSet<>(java.util.Comparator.reverseOrder());
-    backwards.addAll(Set.of("a", "b", "c", "d", "e"));
+    Set<String> reversed = new TreeSet<>(java.util.Comparator.reverseOrder());
+    reversed.addAll(Set.of("a", "b", "c", "d", "e"));
 
     EnqueueResult work = enqueue(parcels(Set.of("a", "b", "c", "d", "e")));
-    assertThat(enqueue(parcels(backwards)).workId()).isEqualTo(work.workId());
+    assertThat(enqueue(parcels(reversed)).workId()).isEqualTo(work.workId());
   }
 
   @ParameterizedTest

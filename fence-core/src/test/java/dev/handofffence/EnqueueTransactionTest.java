@@ -224,13 +224,13 @@ class EnqueueTransactionTest {
   @ValueSource(strings = {"preferQueryMode=simple", "prepareThreshold=-1"})
   void unsupportedDriverMode_isRejected_inTheCallersTransactionAndItsOwn(String option)
       throws SQLException {
-    WorkQueue own = fixture.queue(database.runtimeWith(option));
+    WorkQueue configuredQueue = fixture.queue(database.runtimeWith(option));
     try (CallerSession caller = CallerSession.open(database.runtimeWith(option))) {
       assertThatThrownBy(() -> enqueue(caller, "k1", "one"))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101")
           .hasMessageContaining(option);
-      assertThatThrownBy(() -> own.enqueueAndCommit(request("k1", "one")))
+      assertThatThrownBy(() -> configuredQueue.enqueueAndCommit(request("k1", "one")))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR101")
           .hasMessageContaining(option);

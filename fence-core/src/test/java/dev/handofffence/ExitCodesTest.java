@@ -15,19 +15,20 @@ class ExitCodesTest {
     "not allowed!, not_allowed_",
     "größe, gr__e",
   })
-  void otherCharacters_becomeUnderscores(String code, String kept) {
-    assertThat(WorkExit.retryBeforeEffect(code)).isEqualTo(new WorkExit.RetryBeforeEffect<>(kept));
+  void otherCharacters_becomeUnderscores(String code, String expected) {
+    assertThat(WorkExit.retryBeforeEffect(code))
+        .isEqualTo(new WorkExit.RetryBeforeEffect<>(expected));
     assertThat(WorkExit.failedWithoutEffect(code))
-        .isEqualTo(new WorkExit.FailedWithoutEffect<>(kept));
-    assertThat(WorkExit.ambiguous(code)).isEqualTo(new WorkExit.Ambiguous<>(kept));
-    assertThat(new WorkExit.RetryBeforeEffect<String>(code).code()).isEqualTo(kept);
+        .isEqualTo(new WorkExit.FailedWithoutEffect<>(expected));
+    assertThat(WorkExit.ambiguous(code)).isEqualTo(new WorkExit.Ambiguous<>(expected));
+    assertThat(new WorkExit.RetryBeforeEffect<String>(code).code()).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @CsvSource({"200, 200", "201, 200", "5000, 200"})
-  void longCode_isTruncated(int length, int kept) {
+  void longCode_isTruncated(int length, int expected) {
     assertThat(new WorkExit.Ambiguous<String>("x".repeat(length)).code())
-        .isEqualTo("x".repeat(kept));
+        .isEqualTo("x".repeat(expected));
   }
 
   @ParameterizedTest

@@ -116,19 +116,19 @@ class FirstUseRaceTest {
         CallerSession other = CallerSession.open(database)) {
       fixture.queue().in(caller.connection()).enqueue(request("k2", "two"));
 
-      assertThat(mayLock("durable.scope_key('tenant-1')")).isFalse();
-      assertThat(mayLock("durable.epoch_lock_key()")).isFalse();
+      assertThat(canLock("durable.scope_key('tenant-1')")).isFalse();
+      assertThat(canLock("durable.epoch_lock_key()")).isFalse();
       // The locks are shared, so other enqueues in the same scope do not block.
       other.execute("SET LOCAL lock_timeout = '1s'");
       assertThat(fixture.queue().in(other.connection()).enqueue(request("k3", "three")))
           .matches(EnqueueFixture::isNew);
       other.commit();
       caller.commit();
-      assertThat(mayLock("durable.scope_key('tenant-1')")).isTrue();
+      assertThat(canLock("durable.scope_key('tenant-1')")).isTrue();
     }
   }
 
-  private boolean mayLock(String key) {
+  private boolean canLock(String key) {
     return database.queryValue("SELECT pg_try_advisory_xact_lock(" + key + ")").equals("t");
   }
 }

@@ -140,16 +140,16 @@ class HandoffExitsTest {
 
   @Test
   void cancellationDuringCallback_sendsNothing() {
-    CancellationSource stop = new CancellationSource();
+    CancellationSource source = new CancellationSource();
     UUID work =
         attemptUntil(
-            stop,
+            source,
             application.store.queue(),
-            given ->
-                given
+            context ->
+                context
                     .handOff(
                         tx -> {
-                          stop(stop, given.cancellation());
+                          cancelAndAwait(source, context.cancellation());
                           return Application.record(tx, "stopped");
                         })
                     .thenSend(application::send));
@@ -161,25 +161,25 @@ class HandoffExitsTest {
 
   @Test
   void cancellationDuringCommit_sendsNothing() {
-    CancellationSource stop = new CancellationSource();
+    CancellationSource source = new CancellationSource();
     CancellationToken[] token = new CancellationToken[1];
     UUID work =
         attemptUntil(
-            stop,
+            source,
             application.queue(
                 new TransactionRunner() {
-                  private final TransactionRunner own = application.jooqTransactions();
+                  private final TransactionRunner delegate = application.jooqTransactions();
 
                   @Override
                   public <T> T inNewTransaction(TransactionalCallable<T> body) {
-                    T result = own.inNewTransaction(body);
-                    stop(stop, token[0]);
+                    T result = delegate.inNewTransaction(body);
+                    cancelAndAwait(source, token[0]);
                     return result;
                   }
                 }),
-            given -> {
-              token[0] = given.cancellation();
-              return given
+            context -> {
+              token[0] = context.cancellation();
+              return context
                   .handOff(tx -> Application.record(tx, "committed"))
                   .thenSend(application::send);
             });
@@ -354,7 +354,7 @@ class HandoffExitsTest {
   }
 
   /** Runs one attempt, stopping when the source is canceled. */
-  private UUID attemptUntil(CancellationSource stop, WorkQueue queue, Body<String, String> body) {
+  private UUID attemptUntil(CancellationSource source, WorkQueue queue, Body<String, String> body) {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
     UUID work = application.store.enqueue(contract);
     application
@@ -362,19 +362,19 @@ class HandoffExitsTest {
             queue,
             new Executor<>(
                 contract,
-                given -> {
-                  WorkExit<String> exit = body.run(given);
+                context -> {
+                  WorkExit<String> exit = body.run(context);
                   exits.add(exit);
                   return exit;
                 }))
-        .runOnce(1, Duration.ofMinutes(5), stop.token());
+        .runOnce(1, Duration.ofMinutes(5), source.token());
     return work;
   }
 
-  private static void stop(CancellationSource stop, CancellationToken token) {
+  private static void cancelAndAwait(CancellationSource source, CancellationToken token) {
     CountDownLatch canceled = new CountDownLatch(1);
     token.onCancel(canceled::countDown);
-    stop.cancel();
+    source.cancel();
     try {
       canceled.await();
     } catch (InterruptedException e) {

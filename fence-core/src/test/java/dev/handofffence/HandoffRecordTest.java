@@ -83,7 +83,7 @@ class HandoffRecordTest {
 
   @ParameterizedTest
   @CsvSource({"COMMIT, succeeded", "ROLLBACK, suspended/manual_resolution"})
-  void successWithAnUnverifiedHandoff_countsOnlyIfItCommitted(String end, String expected) {
+  void successWithAnUnverifiedHandoff_countsOnlyIfItCommitted(String statement, String expected) {
     UUID id =
         APPLICATION
             .attempt(
@@ -91,7 +91,7 @@ class HandoffRecordTest {
                 work -> {
                   try (CallerSession session = CallerSession.open(STORE.database)) {
                     prepare(work, session);
-                    session.execute(end);
+                    session.execute(statement);
                   }
                   return WorkExit.succeeded("sent");
                 })
@@ -147,13 +147,13 @@ class HandoffRecordTest {
   @ParameterizedTest
   @CsvSource({"prepared, commit", "denied, rollback", "refused, rollback", "expired, rollback"})
   void frameworkTransaction_commitsOnlyAPreparedHandoff(String decision, String expected) {
-    List<String> ends = new ArrayList<>();
+    List<String> events = new ArrayList<>();
     var jooq =
         DSL.using(STORE.database.runtime(), SQLDialect.POSTGRES)
             .configuration()
             .derive(
-                TransactionListener.onCommitStart(context -> ends.add("commit"))
-                    .onRollbackStart(context -> ends.add("rollback")));
+                TransactionListener.onCommitStart(context -> events.add("commit"))
+                    .onRollbackStart(context -> events.add("rollback")));
     APPLICATION.attempt(
         APPLICATION.queue(jooq.dsl()::transactionResult),
         Application.contract(MANUAL_RESOLUTION),
@@ -171,7 +171,7 @@ class HandoffRecordTest {
               .thenSend(APPLICATION::send);
         });
 
-    assertThat(ends).containsExactly(expected);
+    assertThat(events).containsExactly(expected);
   }
 
   @Test

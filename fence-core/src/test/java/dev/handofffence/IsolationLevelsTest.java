@@ -103,14 +103,14 @@ class IsolationLevelsTest {
 
   @Test
   void serializableDataSource_enqueuesAndCancels() {
-    WorkQueue strict =
+    WorkQueue serializable =
         fixture.queue(
             fixture
                 .database()
                 .runtimeWith("options=-c default_transaction_isolation=serializable"));
-    strict.enqueueAndCommit(request("a", "one"));
-    assertThat(strict.enqueueAllAndCommit(EnqueueFixture.requests(2, "key"))).hasSize(2);
-    strict.cancel(SEND, "a");
+    serializable.enqueueAndCommit(request("a", "one"));
+    assertThat(serializable.enqueueAllAndCommit(EnqueueFixture.requests(2, "key"))).hasSize(2);
+    serializable.cancel(SEND, "a");
     assertThat(queue.find(SEND, "a").orElseThrow().state()).isEqualTo(WorkState.CANCELED);
   }
 

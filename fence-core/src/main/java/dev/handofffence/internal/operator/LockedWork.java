@@ -29,7 +29,10 @@ record LockedWork(WorkView view, boolean hasOldEpoch, Instant now, boolean hasLa
         : Problem.IDEMPOTENCY_WINDOW_PASSED;
   }
 
-  /** Returns the earliest start after a retry. Only a ready job loses its requested start time. */
+  /**
+   * Returns the earliest start after a retry. A ready job is due immediately; any other job keeps
+   * its requested start time.
+   */
   Instant retryTime() {
     return view.state() == WorkState.READY ? now : view.notBefore().orElse(now);
   }

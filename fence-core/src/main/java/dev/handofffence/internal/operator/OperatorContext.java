@@ -81,13 +81,13 @@ record OperatorContext(DataSource dataSource, boolean dryRun, Consumer<CommandRe
     List<Long> keys =
         filter.scope().isPresent()
             ? List.of(ScopeKey.of(filter.scope().get()))
-            : allScopes().stream().map(t -> ScopeKey.of(t.scope())).toList();
-    List<Long[]> batch = new ArrayList<>();
+            : allScopes().stream().map(view -> ScopeKey.of(view.scope())).toList();
+    List<Long[]> batches = new ArrayList<>();
     for (int from = 0; from < keys.size(); from += SCOPES_PER_QUERY) {
-      batch.add(
+      batches.add(
           keys.subList(from, Math.min(from + SCOPES_PER_QUERY, keys.size())).toArray(Long[]::new));
     }
-    return batch;
+    return batches;
   }
 
   Results query(Script script, Binds binds) {

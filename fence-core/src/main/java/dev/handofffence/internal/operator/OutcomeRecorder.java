@@ -152,7 +152,7 @@ public final class OutcomeRecorder {
         new Command(CommandKind.COMPLETE, scope, audit, "")
             .binds(List.of(id))
             .set(CommandPreambleSql.WORK_ID, id);
-    Results read =
+    Results results =
         begin
             .add(CommandSql.LOCK_SCOPE, binds)
             .add(DecisionSql.LOCK, binds)
@@ -161,15 +161,17 @@ public final class OutcomeRecorder {
             .add(OutcomeSql.READ, binds)
             .send(transaction, null);
     StoreIdentity expected =
-        outcome.claim() == null ? store : store.inEpochOf(StoreSql.store(read.of(StoreSql.READ)));
-    CommandState.of(read, expected); // checks the store and epoch
+        outcome.claim() == null
+            ? store
+            : store.inEpochOf(StoreSql.store(results.of(StoreSql.READ)));
+    CommandState.of(results, expected); // checks the store and epoch
     LockedWork work =
-        read.of(DecisionSql.LOCKED_WORK).optional().map(DecisionSql::locked).orElse(null);
+        results.of(DecisionSql.LOCKED_WORK).optional().map(DecisionSql::locked).orElse(null);
     if (work == null) {
       return OutcomeStatus.NOT_FOUND;
     }
-    Rows earlier = read.of(OutcomeSql.OUTCOMES);
-    OutcomeRules rules = new OutcomeRules(outcome, work, read.of(OutcomeSql.PERMITS), earlier);
+    Rows earlier = results.of(OutcomeSql.OUTCOMES);
+    OutcomeRules rules = new OutcomeRules(outcome, work, results.of(OutcomeSql.PERMITS), earlier);
     if (rules.isRepeated() || (work.view().isPurged() && rules.conflict() == null)) {
       return OutcomeStatus.DUPLICATE;
     }

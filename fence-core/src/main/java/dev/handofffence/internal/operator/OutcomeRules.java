@@ -34,7 +34,7 @@ final class OutcomeRules {
   private final List<Row> earlier;
 
   /** The last permit that matches the outcome's claim or reference. */
-  private final Optional<Row> named;
+  private final Optional<Row> matchingPermit;
 
   /** Expects the permits and outcomes oldest first. */
   OutcomeRules(Outcome outcome, LockedWork work, List<Row> permits, List<Row> earlier) {
@@ -42,11 +42,11 @@ final class OutcomeRules {
     this.work = work;
     this.permits = permits;
     this.earlier = earlier;
-    this.named =
-        permits.stream().filter(permit -> names(outcome, permit)).reduce((first, last) -> last);
+    this.matchingPermit =
+        permits.stream().filter(permit -> matches(outcome, permit)).reduce((first, last) -> last);
   }
 
-  private static boolean names(Outcome outcome, Row permit) {
+  private static boolean matches(Outcome outcome, Row permit) {
     Claim claim = outcome.claim();
     return claim == null
         ? hasReference(outcome, permit.get(PERMIT.REFERENCE))
@@ -60,7 +60,7 @@ final class OutcomeRules {
 
   /** Returns the lease generation that the outcome applies to, or 0 if it is unknown. */
   int generation() {
-    return named.map(permit -> permit.get(PERMIT.LEASE_GENERATION)).orElse(0);
+    return matchingPermit.map(permit -> permit.get(PERMIT.LEASE_GENERATION)).orElse(0);
   }
 
   /** Whether the same source has already reported this outcome. */
@@ -101,12 +101,12 @@ final class OutcomeRules {
     }
     if (outcome.kind() == Outcome.Kind.PENDING
         && work.view().rejected()
-        && (isKeyed() || namesLastPermit())) {
+        && (isKeyed() || matchesLastPermit())) {
       return null; // the operation was accepted before it was rejected
     }
     boolean wasRuledOut =
         work.isFailedOrCanceled()
-            || namedIs(PermitState.no_effect)
+            || matchingPermitIs(PermitState.no_effect)
             || earlierRejection().isPresent();
     return wasRuledOut ? WorkConflict.Kind.UNEXPECTED_EFFECT : null;
   }
@@ -120,7 +120,7 @@ final class OutcomeRules {
     return hasEffect()
         && appliedReference()
             .map(applied -> hasReference(outcome, applied))
-            .orElse(!namedIs(PermitState.no_effect));
+            .orElse(!matchingPermitIs(PermitState.no_effect));
   }
 
   private boolean isSecondEffect() {
@@ -131,7 +131,7 @@ final class OutcomeRules {
     if (applied.isPresent() && outcome.reference() != null) {
       return !hasReference(outcome, applied.get());
     }
-    return namedIs(PermitState.no_effect)
+    return matchingPermitIs(PermitState.no_effect)
         || (outcome.claim() != null && reportedSuccesses().anyMatch(this::isOtherEffect));
   }
 
@@ -172,22 +172,23 @@ final class OutcomeRules {
     } else if (rejection().isEmpty()) {
       return outcome.kind() == Outcome.Kind.APPLIED ? Decision.APPLIED : Decision.ACCEPTED;
     }
-    boolean coversAll =
+    boolean coversAllUnresolved =
         permits(PermitState.unresolved)
-            .allMatch(permit -> names(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
-    if (coversAll && rejectsOperationOfLostPermit()) {
+            .allMatch(
+                permit -> matches(outcome, permit) || (isKeyed() && !isOtherOperation(permit)));
+    if (coversAllUnresolved && rejectsOperationOfLostPermit()) {
       // Without a provider key, other lost attempts may have had an effect,
       // so the pending job times out immediately instead of failing.
       return isKeyed() ? Decision.FAILED : Decision.ACCEPTED;
     }
-    return namedIs(PermitState.unresolved) && coversAll ? Decision.FAILED : null;
+    return matchingPermitIs(PermitState.unresolved) && coversAllUnresolved ? Decision.FAILED : null;
   }
 
   /** Whether the rejection concerns the only open operation, and no permit has its reference. */
   private boolean rejectsOperationOfLostPermit() {
     Set<String> open = references(Outcome.Kind.PENDING);
     open.removeAll(references(Outcome.Kind.REJECTED));
-    return named.isEmpty()
+    return matchingPermit.isEmpty()
         && work.awaitsOutcome()
         && open.size() == 1
         && open.contains(outcome.reference());
@@ -215,16 +216,16 @@ final class OutcomeRules {
     return isKnown ? OutcomeStatus.DUPLICATE : OutcomeStatus.RECORDED;
   }
 
-  private boolean namesLastPermit() {
-    return named.isPresent() && names(outcome, permits.get(permits.size() - 1));
+  private boolean matchesLastPermit() {
+    return matchingPermit.isPresent() && matches(outcome, permits.get(permits.size() - 1));
   }
 
   private boolean isKeyed() {
     return work.view().providerSafety() == ProviderSafety.PROVIDER_KEYED;
   }
 
-  private boolean namedIs(PermitState state) {
-    return named.filter(permit -> permit.get(PERMIT.STATE) == state).isPresent();
+  private boolean matchingPermitIs(PermitState state) {
+    return matchingPermit.filter(permit -> permit.get(PERMIT.STATE) == state).isPresent();
   }
 
   private Stream<Row> permits(PermitState state) {

@@ -105,7 +105,7 @@ final class ReconciliationSql {
     Field<Long> scopeKey = column(previous, DISPATCH_QUEUE.SCOPE_KEY);
     Field<Integer> number = column(previous, NUMBER);
 
-    CommonTableExpression<?> wanted =
+    CommonTableExpression<?> contracts =
         name("wanted")
             .asMaterialized(
                 select(CONTRACT.CONTRACT_KEY)
@@ -114,7 +114,8 @@ final class ReconciliationSql {
                     .on(CONTRACT.NAME.eq(NAMES.field()))
                     .and(CONTRACT.VERSION.eq(VERSIONS.field())));
     Table<?> next =
-        ofEachContract(wanted, DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
+        firstPerContract(
+                contracts, DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
             .limit(inline(1))
             .asTable("next");
     CommonTableExpression<?> visited =
@@ -125,8 +126,8 @@ final class ReconciliationSql {
                         .from(previous, lateral(next))
                         .where(number.lt(inline(SCOPES)))));
     Table<?> due =
-        ofEachContract(
-                wanted,
+        firstPerContract(
+                contracts,
                 DISPATCH_QUEUE
                     .SCOPE_KEY
                     .eq(scopeKey)
@@ -137,7 +138,7 @@ final class ReconciliationSql {
                 MAX_JOBS_PER_SCOPE)
             .asTable("due");
     return Statement.ofRows(
-        withRecursive(wanted, visited)
+        withRecursive(contracts, visited)
             .select(
                 number,
                 scopeKey,
@@ -152,8 +153,8 @@ final class ReconciliationSql {
   }
 
   /** Selects the first queue entries, with one index scan per contract. */
-  private static SelectLimitStep<?> ofEachContract(
-      Table<?> wanted, Condition condition, Field<?> order, int limit) {
+  private static SelectLimitStep<?> firstPerContract(
+      Table<?> contracts, Condition condition, Field<?> order, int limit) {
     Table<?> entry =
         select(
                 DISPATCH_QUEUE.SCOPE_KEY,
@@ -162,18 +163,18 @@ final class ReconciliationSql {
                 DISPATCH_QUEUE.RECONCILE_AT)
             .from(DISPATCH_QUEUE)
             .where(DISPATCH_QUEUE.EPOCH_NO.eq(CommandPreambleSql.ACTIVE_EPOCH))
-            .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(wanted, CONTRACT.CONTRACT_KEY)))
+            .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
             .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
             .and(condition)
             .orderBy(order)
             .limit(inline(limit))
             .asTable("entry");
-    return select(entry.fields()).from(wanted, lateral(entry)).orderBy(column(entry, order));
+    return select(entry.fields()).from(contracts, lateral(entry)).orderBy(column(entry, order));
   }
 
   private static Statement claim() {
     Dispatch row = DISPATCH.as("r");
-    Table<?> held =
+    Table<?> locked =
         select(row.SCOPE_KEY, row.WORK_ID, row.CONTRACT_KEY)
             .from(row)
             .where(row.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
@@ -189,13 +190,13 @@ final class ReconciliationSql {
                 DISPATCH.RECONCILE_COUNT,
                 least(DISPATCH.RECONCILE_COUNT, inline((short) 1000)).plus(inline((short) 1)))
             .set(DISPATCH.RECONCILE_AT, nextReconcileAt())
-            .from(held, CONTRACT, WORK, SCOPE)
-            .where(DISPATCH.SCOPE_KEY.eq(column(held, DISPATCH.SCOPE_KEY)))
-            .and(DISPATCH.WORK_ID.eq(column(held, DISPATCH.WORK_ID)))
-            .and(CONTRACT.CONTRACT_KEY.eq(column(held, DISPATCH.CONTRACT_KEY)))
-            .and(WORK.SCOPE_KEY.eq(column(held, DISPATCH.SCOPE_KEY)))
-            .and(WORK.WORK_ID.eq(column(held, DISPATCH.WORK_ID)))
-            .and(SCOPE.SCOPE_KEY.eq(column(held, DISPATCH.SCOPE_KEY)))
+            .from(locked, CONTRACT, WORK, SCOPE)
+            .where(DISPATCH.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
+            .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
+            .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
+            .and(WORK.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
+            .and(WORK.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
+            .and(SCOPE.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
             .returning(
                 SCOPE.SCOPE_ID,
                 CONTRACT.NAME,

@@ -21,11 +21,11 @@ import java.util.stream.IntStream;
 /** Polls for and claims jobs that are due for reconciliation. Not thread-safe. */
 public final class Reconciliations {
 
-  private static final long BEFORE_ALL = Long.MIN_VALUE;
+  private static final long INITIAL_CURSOR = Long.MIN_VALUE;
 
   private final StoreIdentity store;
   private final List<ContractId> contracts;
-  private long lastScope = BEFORE_ALL;
+  private long lastScope = INITIAL_CURSOR;
 
   /**
    * Creates a poller that starts at the first scope.
@@ -50,10 +50,10 @@ public final class Reconciliations {
    * @return an empty list only if no scope has a due job
    */
   public List<Due> find(Connection dispatcher, int limit) throws SQLException {
-    boolean startedAtFirstScope = lastScope == BEFORE_ALL;
+    boolean startedAtFirstScope = lastScope == INITIAL_CURSOR;
     while (true) {
       List<Due> due = findAfterCursor(dispatcher, limit);
-      boolean isAtEnd = lastScope == BEFORE_ALL;
+      boolean isAtEnd = lastScope == INITIAL_CURSOR;
       if (!due.isEmpty() || (isAtEnd && startedAtFirstScope)) {
         return due;
       }
@@ -69,7 +69,7 @@ public final class Reconciliations {
             .set(ReconciliationSql.LIMIT, limit);
     Rows rows =
         RoundTrip.execute(dispatcher, ReconciliationSql.FIND, binds).of(ReconciliationSql.DUE_WORK);
-    lastScope = BEFORE_ALL;
+    lastScope = INITIAL_CURSOR;
     if (!rows.isEmpty()) {
       Row last = rows.get(rows.size() - 1);
       if (rows.size() == limit || last.get(ReconciliationSql.NUMBER) == ReconciliationSql.SCOPES) {

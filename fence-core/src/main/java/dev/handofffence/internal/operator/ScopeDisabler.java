@@ -69,16 +69,16 @@ public final class ScopeDisabler {
   }
 
   private long disable(Connection transaction, Command command, Binds binds) throws SQLException {
-    CommandState start = CommandState.of(lock(transaction, binds), store);
-    Row before = start.previous().get(command.idFor(CommandPreambleSql.NO_WORK));
-    if (before != null) {
-      if (!command.hasFingerprint(before.get(OPERATOR_COMMAND.FINGERPRINT))) {
+    CommandState state = CommandState.of(lock(transaction, binds), store);
+    Row previous = state.previous().get(command.idFor(CommandPreambleSql.NO_WORK));
+    if (previous != null) {
+      if (!command.hasFingerprint(previous.get(OPERATOR_COMMAND.FINGERPRINT))) {
         throw new FenceException(Problem.IDEMPOTENCY_CONFLICT);
       }
-      return before.get(OPERATOR_COMMAND.AFFECTED);
-    } else if (!start.scopeExists()) {
+      return previous.get(OPERATOR_COMMAND.AFFECTED);
+    } else if (!state.scopeExists()) {
       throw new FenceException(Problem.SCOPE_NOT_FOUND);
-    } else if (start.scopeIsDisabled()) {
+    } else if (state.scopeIsDisabled()) {
       return 0;
     }
     long suspended =

@@ -36,11 +36,11 @@ final class ScopeListSql {
 
   static ScopeView view(Row row) {
     AllScopesRecord scope = row.into(new AllScopesRecord());
-    Optional<Instant> disabled = Optional.ofNullable(scope.getDisabledAt());
+    Optional<Instant> disabledAt = Optional.ofNullable(scope.getDisabledAt());
     return new ScopeView(
         scope.getScopeId(),
-        disabled.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
-        disabled.orElse(scope.getCreatedAt()),
+        disabledAt.isPresent() ? ScopeState.DISABLED : ScopeState.ACTIVE,
+        disabledAt.orElse(scope.getCreatedAt()),
         Optional.ofNullable(scope.getDisabledBy()),
         Optional.ofNullable(scope.getDisableReason()));
   }

@@ -25,13 +25,13 @@ final class Search {
 
   private static final int SINGLE_SCOPE_SCAN_LIMIT = 20_000;
   private static final int MAX_PAGE_SIZE = 4_000;
-  private static final int PAGE = 500;
+  private static final int DEFAULT_PAGE_SIZE = 500;
 
   private final OperatorContext context;
   private final WorkFilter filter;
   private final Long[] scopes;
   private final Source source;
-  private @Nullable UUID before = SearchSql.MAX_ID;
+  private @Nullable UUID cursor = SearchSql.MAX_ID;
 
   Search(OperatorContext context, WorkFilter filter, Long[] scopes, Source source) {
     this.context = context;
@@ -71,39 +71,41 @@ final class Search {
   /** Returns the newest matches within the scan limit. */
   List<WorkView> first(int limit) {
     List<WorkView> found = new ArrayList<>();
-    int examine = limit;
+    int pageSize = limit;
     int scanLimit = scopes.length == 1 ? SINGLE_SCOPE_SCAN_LIMIT : MULTI_SCOPE_SCAN_LIMIT;
     for (int examined = 0; examined < scanLimit && found.size() < limit && !isAtEnd(); ) {
-      found.addAll(next(examine));
-      examined += examine;
-      examine = Math.max(1, Math.min(Math.min(4 * examine, MAX_PAGE_SIZE), scanLimit - examined));
+      found.addAll(next(pageSize));
+      examined += pageSize;
+      pageSize = Math.max(1, Math.min(Math.min(4 * pageSize, MAX_PAGE_SIZE), scanLimit - examined));
     }
     return found;
   }
 
   /** Returns the matches among the next page of candidates. Requires {@code !isAtEnd()}. */
   List<WorkView> next() {
-    return next(PAGE);
+    return next(DEFAULT_PAGE_SIZE);
   }
 
   boolean isAtEnd() {
-    return before == null;
+    return cursor == null;
   }
 
-  private List<WorkView> next(int examine) {
-    UUID from = Objects.requireNonNull(before);
+  private List<WorkView> next(int pageSize) {
+    UUID from = Objects.requireNonNull(cursor);
     Binds binds =
-        SearchSql.binds(filter, scopes).set(SearchSql.BEFORE, from).set(SearchSql.EXAMINE, examine);
+        SearchSql.binds(filter, scopes)
+            .set(SearchSql.BEFORE, from)
+            .set(SearchSql.EXAMINE, pageSize);
     Statement query = SearchSql.query(source);
     Rows rows = context.query(Script.of(SearchSql.PREAMBLE, query), binds).of(query);
     List<WorkView> jobs = new ArrayList<>();
-    before = null;
+    cursor = null;
     for (Row row : rows) {
       if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
         jobs.add(WorkViewSql.view(row));
       }
-      if (row.get(SearchSql.NUMBER) == examine) {
-        before = row.get(SearchSql.ID);
+      if (row.get(SearchSql.NUMBER) == pageSize) {
+        cursor = row.get(SearchSql.ID);
       }
     }
     return jobs;

@@ -140,7 +140,8 @@ final class SearchSql {
               query(unfinished(trueCondition()).unionAll(withoutEffect()).unionAll(succeeded()))),
           Map.entry(
               Source.FAILING_CALL,
-              query(ofEachScope(FAILING_CALL.WORK_ID, FAILING_CALL.SCOPE_KEY, trueCondition()))));
+              query(
+                  newestPerScope(FAILING_CALL.WORK_ID, FAILING_CALL.SCOPE_KEY, trueCondition()))));
 
   private SearchSql() {}
 
@@ -192,14 +193,14 @@ final class SearchSql {
 
   private static Condition matches(Table<?> job) {
 
-    return isAnyOr(STATE, column(job, WORK_STATE.STATE))
-        .and(isAnyOr(STATUS, column(job, WorkViewSql.STATUS)))
+    return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
+        .and(matchesIfSet(STATUS, column(job, WorkViewSql.STATUS)))
         .and(
             condition(
                 "pg_catalog.starts_with({0}, {1})",
                 column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
-        .and(isAnyOr(CommandPreambleSql.SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
-        .and(isAnyOr(CONTRACT_NAME, column(job, CONTRACT.NAME)))
+        .and(matchesIfSet(CommandPreambleSql.SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
+        .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
         .and(
             CODE.eq(inline(ANY))
                 .or(column(job, WorkViewSql.CODE).eq(CODE))
@@ -207,13 +208,13 @@ final class SearchSql {
         .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
   }
 
-  private static Condition isAnyOr(Param<String> wanted, Field<String> column) {
+  private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {
 
-    return wanted.eq(inline(ANY)).or(column.eq(wanted));
+    return criterion.eq(inline(ANY)).or(column.eq(criterion));
   }
 
   private static Select<Record2<Long, UUID>> jobs(Condition condition) {
-    return ofEachScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
+    return newestPerScope(WORK.WORK_ID, WORK.SCOPE_KEY, condition);
   }
 
   /** Uses a range, because a generic plan cannot derive one from a pattern. */
@@ -242,7 +243,7 @@ final class SearchSql {
   }
 
   private static Select<Record2<Long, UUID>> unfinished(Condition condition) {
-    return ofEachScope(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY, condition);
+    return newestPerScope(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY, condition);
   }
 
   /** Scans the lease index, which is small, instead of each scope's backlog. */
@@ -291,12 +292,12 @@ final class SearchSql {
   }
 
   private static Select<Record2<Long, UUID>> succeeded() {
-    return ofEachScope(
+    return newestPerScope(
         PERMIT.WORK_ID, PERMIT.SCOPE_KEY, PERMIT.STATE.eq(inline(PermitState.applied)));
   }
 
   /** Selects the newest candidates, with one index scan per scope. */
-  private static <R extends Record> Select<Record2<Long, UUID>> ofEachScope(
+  private static <R extends Record> Select<Record2<Long, UUID>> newestPerScope(
       TableField<R, UUID> id, TableField<R, Long> scopeKey, Condition condition) {
     Table<?> newest =
         select(id)

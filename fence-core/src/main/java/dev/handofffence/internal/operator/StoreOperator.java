@@ -43,7 +43,7 @@ public final class StoreOperator implements WorkOperator {
   private final OperatorContext context;
 
   public StoreOperator(DataSource dataSource) {
-    this(Objects.requireNonNull(dataSource, "dataSource"), false, done -> {});
+    this(Objects.requireNonNull(dataSource, "dataSource"), false, progress -> {});
   }
 
   private StoreOperator(DataSource dataSource, boolean dryRun, Consumer<CommandResult> listener) {
@@ -56,8 +56,8 @@ public final class StoreOperator implements WorkOperator {
   }
 
   @Override
-  public WorkOperator onProgress(Consumer<CommandResult> next) {
-    return new StoreOperator(context.dataSource(), context.dryRun(), next);
+  public WorkOperator onProgress(Consumer<CommandResult> listener) {
+    return new StoreOperator(context.dataSource(), context.dryRun(), listener);
   }
 
   @Override

@@ -16,16 +16,16 @@ record WorkCommands(OperatorContext context) {
 
   CommandResult execute(CommandSpec spec, WorkFilter filter, AuditInfo audit) {
     StoreIdentity store = context.store();
-    AuditInfo complete = context.complete(audit);
+    AuditInfo fullAudit = context.complete(audit);
     List<Long[]> scopes = context.scopeKeyBatches(filter);
-    if (spec.result() != null && !filter.namesJobs() && totalChanged(spec, complete, scopes) > 0) {
+    if (spec.result() != null && !filter.namesJobs() && totalChanged(spec, fullAudit, scopes) > 0) {
       // The command is a repeat, and the filter may match another job by now.
       return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
     }
-    CommandResult sum = new BulkCommand(context, store, spec, complete, filter).execute(scopes);
+    CommandResult result = new BulkCommand(context, store, spec, fullAudit, filter).execute(scopes);
     return context.dryRun() || audit.commandId().isEmpty()
-        ? sum
-        : CommandResult.of(totalChanged(spec, complete, scopes), sum.refused());
+        ? result
+        : CommandResult.of(totalChanged(spec, fullAudit, scopes), result.refused());
   }
 
   CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {

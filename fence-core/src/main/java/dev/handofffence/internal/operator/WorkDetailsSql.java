@@ -72,7 +72,7 @@ final class WorkDetailsSql {
 
   static final Statement PERMITS =
       Statement.ofRows(
-          lastOf(
+          latestRows(
               PERMIT.SCOPE_KEY,
               PERMIT.WORK_ID,
               List.of(PERMIT.LEASE_GENERATION),
@@ -88,7 +88,7 @@ final class WorkDetailsSql {
 
   static final Statement HISTORY =
       Statement.ofRows(
-          lastOf(
+          latestRows(
               WORK_HISTORY.SCOPE_KEY,
               WORK_HISTORY.WORK_ID,
               List.of(
@@ -100,7 +100,7 @@ final class WorkDetailsSql {
 
   static final Statement OUTCOMES =
       Statement.ofRows(
-          lastOf(
+          latestRows(
               OUTCOME.SCOPE_KEY,
               OUTCOME.WORK_ID,
               List.of(OUTCOME.RECORDED_AT),
@@ -150,11 +150,11 @@ final class WorkDetailsSql {
     } else if (hasOutcome(outcomes, "applied", Instant.MIN)) {
       return Effect.YES;
     }
-    boolean isOpen =
+    boolean isUnknown =
         work.state().isTerminal()
             ? results.of(JOB).stream().anyMatch(row -> row.get(MAY_HIDE_EFFECT))
             : work.ambiguous() || work.leaseExpiresAt().isPresent();
-    return isOpen ? Effect.UNKNOWN : Effect.NO;
+    return isUnknown ? Effect.UNKNOWN : Effect.NO;
   }
 
   private static boolean hasOutcome(Rows outcomes, String kind, Instant after) {
@@ -164,8 +164,8 @@ final class WorkDetailsSql {
                 kind.equals(row.get(OUTCOME.KIND)) && row.get(OUTCOME.RECORDED_AT).isAfter(after));
   }
 
-  private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> read) {
-    List<T> reversed = new ArrayList<>(newestFirst.map(read));
+  private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> mapper) {
+    List<T> reversed = new ArrayList<>(newestFirst.map(mapper));
     Collections.reverse(reversed);
     return reversed;
   }
@@ -193,13 +193,13 @@ final class WorkDetailsSql {
         Optional.ofNullable(row.get(WORK_HISTORY.REASON)));
   }
 
-  private static <R extends Record> Select<?> lastOf(
+  private static <R extends Record> Select<?> latestRows(
       TableField<R, Long> scopeKey,
       TableField<R, UUID> workId,
       List<Field<?>> order,
-      List<Field<?>> more) {
+      List<Field<?>> extraColumns) {
     return select(order)
-        .select(more)
+        .select(extraColumns)
         .from(scopeKey.getTable())
         .where(scopeKey.eq(CommandPreambleSql.SCOPE_KEY))
         .and(workId.eq(CommandPreambleSql.WORK_ID))

@@ -35,7 +35,8 @@ final class WorkViewSql {
   static final Field<String> CODE =
       when(
               WORK_STATE.STATE.ne(inline("succeeded")),
-              coalesce(WORK_STATE.CODE, field(last(PERMIT.CODE, PERMIT.CODE.isNotNull()))))
+              coalesce(
+                  WORK_STATE.CODE, field(fromLatestPermit(PERMIT.CODE, PERMIT.CODE.isNotNull()))))
           .as("code");
 
   static final Field<Instant> CHANGED_AT =
@@ -43,7 +44,7 @@ final class WorkViewSql {
               WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
               field(
-                  last(
+                  fromLatestPermit(
                       coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
                       noCondition())),
               WORK_STATE.ENQUEUED_AT)
@@ -97,9 +98,9 @@ final class WorkViewSql {
   private WorkViewSql() {}
 
   /** Selects jobs of all visible scopes, with optional extra columns. */
-  static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... more) {
+  static SelectConditionStep<Record> ofAnyScope(Condition condition, Field<?>... extraColumns) {
     return select(COLUMNS)
-        .select(more)
+        .select(extraColumns)
         .from(WORK_STATE)
         .join(CONTRACT)
         .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
@@ -110,7 +111,7 @@ final class WorkViewSql {
 
   static WorkView view(Row row) {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
-    boolean runs =
+    boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
     return new WorkSnapshot(
         row.get(WORK_STATE.WORK_ID),
@@ -136,7 +137,7 @@ final class WorkViewSql {
         row.get(WORK_STATE.REJECTED),
         row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
-        Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> runs),
+        Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
         Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
         Optional.ofNullable(row.get(REPEAT_UNTIL)),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
@@ -144,7 +145,7 @@ final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)));
   }
 
-  private static <T> Select<Record1<T>> last(Field<T> column, Condition condition) {
+  private static <T> Select<Record1<T>> fromLatestPermit(Field<T> column, Condition condition) {
     return select(column)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))

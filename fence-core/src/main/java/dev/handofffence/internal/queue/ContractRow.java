@@ -16,18 +16,18 @@ final class ContractRow {
   private static final long NONE = -1;
 
   private final WorkContract<?, ?> contract;
-  private final Optional<RetryPolicy> override;
+  private final Optional<RetryPolicy> retryOverride;
   private final long key;
 
-  ContractRow(WorkContract<?, ?> contract, Optional<RetryPolicy> override) {
+  ContractRow(WorkContract<?, ?> contract, Optional<RetryPolicy> retryOverride) {
     this.contract = contract;
-    this.override = override;
+    this.retryOverride = retryOverride;
     this.key = digest();
   }
 
   /** A cheap identity check. May return false for an equivalent contract. */
   boolean isReusableFor(WorkContract<?, ?> other, Optional<RetryPolicy> otherOverride) {
-    return contract == other && override.isEmpty() && otherOverride.isEmpty();
+    return contract == other && retryOverride.isEmpty() && otherOverride.isEmpty();
   }
 
   /**
@@ -62,7 +62,7 @@ final class ContractRow {
   }
 
   RetryPolicy retry() {
-    return override.orElse(contract.retryPolicy());
+    return retryOverride.orElse(contract.retryPolicy());
   }
 
   Duration lease() {

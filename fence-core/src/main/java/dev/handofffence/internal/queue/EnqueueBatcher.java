@@ -40,7 +40,7 @@ final class EnqueueBatcher {
   private static final int MAX_REQUESTS = 100;
 
   /** Data sources whose connections do not depend on the calling thread. A subclass might. */
-  private static final Set<String> UNROUTED =
+  private static final Set<String> NON_ROUTING_DATA_SOURCES =
       Set.of(
           "com.zaxxer.hikari.HikariDataSource",
           "org.apache.commons.dbcp2.BasicDataSource",
@@ -58,7 +58,7 @@ final class EnqueueBatcher {
   private final long maxWaitNanos;
 
   private @Nullable Batch openBatch;
-  private Future<?> latest = CompletableFuture.completedFuture(null);
+  private Future<?> latestResults = CompletableFuture.completedFuture(null);
 
   /** The number of callers that were in the previous batch or waiting for it. */
   private int expectedCallers;
@@ -86,7 +86,7 @@ final class EnqueueBatcher {
    * tenant's database. JDBC cannot reveal routing, so only known classes qualify.
    */
   static boolean supports(DataSource source) {
-    return UNROUTED.contains(source.getClass().getName());
+    return NON_ROUTING_DATA_SOURCES.contains(source.getClass().getName());
   }
 
   OperationResult<Enqueued> enqueue(NewWork work) {
@@ -129,9 +129,9 @@ final class EnqueueBatcher {
   private synchronized Batch join(NewWork work) {
     Batch batch = openBatch;
     if (batch == null || batch.jobs.size() == MAX_REQUESTS) {
-      batch = new Batch(work, latest);
+      batch = new Batch(work, latestResults);
       openBatch = batch;
-      latest = batch.results;
+      latestResults = batch.results;
     } else {
       batch.jobs.add(work);
     }

@@ -70,11 +70,11 @@ final class EnqueueCall {
   }
 
   /** Evaluates the checks in the order of protocol section 6. */
-  private void resolve(Results found) {
+  private void resolve(Results diagnosis) {
 
-    StoreCheck.problem(StoreSql.store(found.of(StoreSql.READ)), store)
+    StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
         .ifPresentOrElse(
-            this::rejectAll, () -> found.of(EnqueueSql.DIAGNOSE).forEach(this::resolve));
+            this::rejectAll, () -> diagnosis.of(EnqueueSql.DIAGNOSE).forEach(this::resolve));
     removeResolved();
   }
 

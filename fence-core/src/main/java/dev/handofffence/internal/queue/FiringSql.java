@@ -195,8 +195,8 @@ final class FiringSql {
   }
 
   /**
-   * Reads a locked schedule's last job with a snapshot that includes the previous lock holder's
-   * commit.
+   * Whether the last job of a locked schedule is unfinished. This is a separate statement, so that
+   * it sees the previous lock holder's commit.
    */
   static boolean hasUnfinishedJob(Connection transaction, Row schedule) throws SQLException {
     return send(transaction, Script.of(LAST_JOB), target(schedule))

@@ -24,7 +24,7 @@ final class RequestEncoder {
   private final TimeOrderedIds ids = new TimeOrderedIds(InstantSource.system());
 
   /** Caches the last digest, because consecutive requests usually use the same contract. */
-  private volatile @Nullable ContractRow recent;
+  private volatile @Nullable ContractRow cachedContract;
 
   RequestEncoder(UUID storeId, int maxPayloadBytes) {
     this.storeId = storeId;
@@ -62,10 +62,10 @@ final class RequestEncoder {
   }
 
   private ContractRow contract(WorkRequest<?, ?> request) {
-    ContractRow contract = recent;
+    ContractRow contract = cachedContract;
     if (contract == null || !contract.isReusableFor(request.contract(), request.retryPolicy())) {
       contract = new ContractRow(request.contract(), request.retryPolicy());
-      recent = contract;
+      cachedContract = contract;
     }
     return contract;
   }

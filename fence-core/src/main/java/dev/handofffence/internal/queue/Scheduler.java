@@ -38,7 +38,7 @@ public final class Scheduler {
   private final List<Schedule> declared;
   private final List<NewWork> templates;
   private ScheduleSql.Origin origin = ScheduleSql.Origin.STARTING_WORKER;
-  private long declareAt = System.nanoTime();
+  private long nextDeclarationAt = System.nanoTime();
 
   /** Validates the declarations without accessing the database. */
   public Scheduler(
@@ -54,12 +54,12 @@ public final class Scheduler {
   }
 
   private NewWork encode(Schedule schedule) {
-    WorkContract<?, ?> wanted = schedule.template().contract();
-    WorkContract<?, ?> registered = contracts.get(wanted.name());
-    if (registered == null || !registered.versions().contains(wanted.version())) {
+    WorkContract<?, ?> required = schedule.template().contract();
+    WorkContract<?, ?> registered = contracts.get(required.name());
+    if (registered == null || !registered.versions().contains(required.version())) {
       throw Arguments.invalid(
           "schedule %s needs an executor for %s; register one with this worker"
-              .formatted(schedule.name(), wanted));
+              .formatted(schedule.name(), required));
     }
     return context.enqueuer().encode(StoreQueue.DEFAULT_SCOPE, schedule.template());
   }
@@ -68,12 +68,12 @@ public final class Scheduler {
    * Stores the declarations on the first call. Later calls restore those that a failover has lost.
    */
   public synchronized void declare(StoreConnection runtime) throws SQLException {
-    if (declareAt - System.nanoTime() <= 0) {
+    if (nextDeclarationAt - System.nanoTime() <= 0) {
       for (int i = 0; i < declared.size(); i++) {
         declare(runtime, declared.get(i), templates.get(i));
       }
       origin = ScheduleSql.Origin.RUNNING_WORKER;
-      declareAt = System.nanoTime() + LOOKAHEAD.toNanos();
+      nextDeclarationAt = System.nanoTime() + LOOKAHEAD.toNanos();
     }
   }
 
@@ -93,9 +93,9 @@ public final class Scheduler {
    * any progress.
    */
   public Duration fireDue(
-      StoreConnection dispatcher, StoreConnection runtime, BooleanSupplier proceed)
+      StoreConnection dispatcher, StoreConnection runtime, BooleanSupplier shouldContinue)
       throws SQLException {
-    if (!proceed.getAsBoolean()) {
+    if (!shouldContinue.getAsBoolean()) {
       return LOCKED_DELAY;
     }
     Binds filter = FiringSql.filter(contracts.values(), declared);
@@ -104,7 +104,7 @@ public final class Scheduler {
       double seconds = row.get(FiringSql.SECONDS_UNTIL_DUE);
       if (seconds > 0) {
         delays.add(Duration.ofMillis((long) Math.ceil(seconds * 1_000)));
-      } else if (proceed.getAsBoolean()) {
+      } else if (shouldContinue.getAsBoolean()) {
         delays.add(
             fireOne(runtime, row.get(SCHEDULE_QUEUE.SCOPE_KEY), filter)
                 ? Duration.ZERO

@@ -10,22 +10,22 @@ import java.time.zone.ZoneRules;
 record CronRule(CronExpression expression, ZoneRules rules) {
   PlannedRun next(Instant after) {
     ZoneOffset offset = rules.getOffset(after);
-    ZoneOffsetTransition change = rules.nextTransition(after);
+    ZoneOffsetTransition transition = rules.nextTransition(after);
     LocalDateTime local = LocalDateTime.ofInstant(after, offset);
     while (true) {
       local = expression.next(local);
-      if (change == null || local.isBefore(change.getDateTimeBefore())) {
+      if (transition == null || local.isBefore(transition.getDateTimeBefore())) {
         if (expression.matchesEveryHour()) {
           return PlannedRun.of(local.toInstant(offset));
         } else if (rules.getOffset(local).equals(offset)) { // first occurrence of this local time
           return new PlannedRun(local.toInstant(offset), local.toString());
         }
-      } else if (!expression.matchesEveryHour() && local.isBefore(change.getDateTimeAfter())) {
-        return new PlannedRun(change.getInstant(), local.toString()); // the end of the gap
+      } else if (!expression.matchesEveryHour() && local.isBefore(transition.getDateTimeAfter())) {
+        return new PlannedRun(transition.getInstant(), local.toString()); // the end of the gap
       } else {
-        offset = change.getOffsetAfter();
-        local = change.getDateTimeAfter().minusSeconds(1);
-        change = rules.nextTransition(change.getInstant());
+        offset = transition.getOffsetAfter();
+        local = transition.getDateTimeAfter().minusSeconds(1);
+        transition = rules.nextTransition(transition.getInstant());
       }
     }
   }

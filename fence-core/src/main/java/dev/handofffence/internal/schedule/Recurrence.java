@@ -90,7 +90,7 @@ public record Recurrence(
       return cron.apply(Instant.ofEpochSecond(from));
     }
     long interval = Duration.parse(expression).toSeconds();
-    long elapsed = Math.floorDiv(from - start.getEpochSecond(), interval);
-    return PlannedRun.of(start.plusSeconds((elapsed + 1) * interval));
+    long elapsedIntervals = Math.floorDiv(from - start.getEpochSecond(), interval);
+    return PlannedRun.of(start.plusSeconds((elapsedIntervals + 1) * interval));
   }
 }

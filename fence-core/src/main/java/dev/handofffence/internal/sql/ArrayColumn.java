@@ -41,8 +41,8 @@ public record ArrayColumn<S, T>(
    * Converts a duration to whole microseconds. Unlike an interval, a number does not depend on the
    * session's IntervalStyle.
    */
-  public static @Nullable Long micros(@Nullable Duration length) {
-    return length == null ? null : TimeUnit.MICROSECONDS.convert(length);
+  public static @Nullable Long micros(@Nullable Duration duration) {
+    return duration == null ? null : TimeUnit.MICROSECONDS.convert(duration);
   }
 
   /** Binds the values. If all are null, it sends an empty array, which unnest pads with nulls. */
@@ -50,12 +50,12 @@ public record ArrayColumn<S, T>(
   void bind(Binds binds, List<? extends S> sources) {
     @SuppressWarnings("unchecked") // created with the class of T
     T[] values = (T[]) Array.newInstance(field.getType(), sources.size());
-    boolean isEmpty = true;
+    boolean allNull = true;
     for (int i = 0; i < values.length; i++) {
       values[i] = value.apply(sources.get(i));
-      isEmpty &= values[i] == null;
+      allNull &= values[i] == null;
     }
-    binds.set(parameter, isEmpty ? Arrays.copyOf(values, 0) : values);
+    binds.set(parameter, allNull ? Arrays.copyOf(values, 0) : values);
   }
 
   void bindScalar(Binds binds, S source) {

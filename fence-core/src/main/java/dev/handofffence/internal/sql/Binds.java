@@ -89,8 +89,8 @@ public final class Binds {
     Object value = get(name);
     if (value instanceof String text) {
       statement.setObject(index, typed(String.class, text));
-    } else if (value instanceof Null absent) {
-      statement.setObject(index, typed(absent.type, null));
+    } else if (value instanceof Null typedNull) {
+      statement.setObject(index, typed(typedNull.type, null));
     } else if (value instanceof Instant time) {
       statement.setObject(index, typed(Instant.class, time.toString()));
     } else if (value instanceof Long number) {

@@ -60,7 +60,7 @@ public interface ColumnDecoder {
 
   private static <T> ColumnDecoder of(Converter<T, ?> converter, Field<?> field) {
     Class<T> type = converter.fromType();
-    ColumnDecoder raw = EnumType.class.isAssignableFrom(type) ? literal(type) : BY_TYPE.get(type);
+    ColumnDecoder raw = EnumType.class.isAssignableFrom(type) ? forEnum(type) : BY_TYPE.get(type);
     if (raw == null) {
       throw new IllegalArgumentException(
           "Column " + field.getName() + " has the unsupported type " + type.getName());
@@ -69,7 +69,7 @@ public interface ColumnDecoder {
   }
 
   /** Decodes a schema enum, and rejects unknown labels. */
-  private static ColumnDecoder literal(Class<?> type) {
+  private static ColumnDecoder forEnum(Class<?> type) {
     Map<String, Object> constants =
         Arrays.stream(type.getEnumConstants())
             .collect(toMap(constant -> ((EnumType) constant).getLiteral(), constant -> constant));
@@ -106,16 +106,16 @@ public interface ColumnDecoder {
         ? null
         : new YearToSecond(
             new YearToMonth(interval.getYears(), interval.getMonths()),
-            dayToSecond(length(interval)));
+            dayToSecond(toDuration(interval)));
   }
 
   /** Converts the absolute value, because jOOQ drops the sign of sub-second durations. */
-  private static DayToSecond dayToSecond(Duration length) {
-    DayToSecond size = DayToSecond.valueOf(length.abs());
-    return length.isNegative() ? size.neg() : size;
+  private static DayToSecond dayToSecond(Duration duration) {
+    DayToSecond magnitude = DayToSecond.valueOf(duration.abs());
+    return duration.isNegative() ? magnitude.neg() : magnitude;
   }
 
-  private static Duration length(PGInterval interval) {
+  private static Duration toDuration(PGInterval interval) {
     return Duration.ofDays(interval.getDays())
         .plusHours(interval.getHours())
         .plusMinutes(interval.getMinutes())

@@ -17,8 +17,8 @@ public final class Columns {
    * Joins on the scope key in a form that forces an index lookup. With {@code =}, a plan cached
    * while the table was empty may scan the whole table for each row.
    */
-  public static Condition isScope(Field<Long> scopeKey, Field<Long> found) {
-    return DSL.condition("{0} = any (array [{1}])", scopeKey, found);
+  public static Condition isScope(Field<Long> scopeKey, Field<Long> value) {
+    return DSL.condition("{0} = any (array [{1}])", scopeKey, value);
   }
 
   /**

@@ -104,10 +104,10 @@ final class JooqExecution implements ExecuteListener {
         });
   }
 
-  private ExecuteListenerProvider[] surround(ExecuteListenerProvider[] callers) {
-    ExecuteListenerProvider[] all = new ExecuteListenerProvider[callers.length + 2];
+  private ExecuteListenerProvider[] surround(ExecuteListenerProvider[] callerProviders) {
+    ExecuteListenerProvider[] all = new ExecuteListenerProvider[callerProviders.length + 2];
     all[0] = () -> this;
-    System.arraycopy(callers, 0, all, 1, callers.length);
+    System.arraycopy(callerProviders, 0, all, 1, callerProviders.length);
     all[all.length - 1] = all[0];
     return all;
   }

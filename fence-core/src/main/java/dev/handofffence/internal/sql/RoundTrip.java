@@ -155,15 +155,16 @@ public final class RoundTrip {
   private void prepare(PreparedStatement statement, int threshold) throws SQLException {
     statement.setFetchSize(0); // a default fetch size in the URL would add round trips
     if (threshold != DEFAULT_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
-      prepareFrom(threshold, statement.unwrap(PGStatement.class));
+      setPrepareThreshold(threshold, statement.unwrap(PGStatement.class));
     }
     bindAll(statement);
   }
 
   /** Respects {@code prepareThreshold=0}, which some connection poolers require. */
-  private static void prepareFrom(int execution, PGStatement statement) throws SQLException {
+  private static void setPrepareThreshold(int threshold, PGStatement statement)
+      throws SQLException {
     if (statement.getPrepareThreshold() != NEVER) {
-      statement.setPrepareThreshold(execution);
+      statement.setPrepareThreshold(threshold);
     }
   }
 

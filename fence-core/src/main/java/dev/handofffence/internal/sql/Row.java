@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 /** An immutable result row. */
 public final class Row {
 
-  private final RowDecoder columns;
+  private final RowDecoder decoder;
   private final @Nullable Object[] values;
   private final int offset;
 
-  Row(RowDecoder columns, @Nullable Object[] values, int offset) {
-    this.columns = columns;
+  Row(RowDecoder decoder, @Nullable Object[] values, int offset) {
+    this.decoder = decoder;
     this.values = values;
     this.offset = offset;
   }
@@ -25,13 +25,13 @@ public final class Row {
    */
   @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was chosen for the field's type
   public <T> T get(Field<T> field) {
-    return (T) values[offset + columns.indexOf(field)];
+    return (T) values[offset + decoder.indexOf(field)];
   }
 
   /** Copies the selected columns of a table into its generated record, and returns the record. */
   public <R extends TableRecord<R>> R into(R record) {
-    for (int i = 0; i < columns.width(); i++) {
-      if (columns.field(i) instanceof TableField<?, ?> field
+    for (int i = 0; i < decoder.width(); i++) {
+      if (decoder.field(i) instanceof TableField<?, ?> field
           && record.getTable().equals(field.getTable())) {
         copy(field, record);
       }

@@ -13,11 +13,11 @@ public final class RowDecoder {
   private static final @Nullable Object[] NO_VALUES = {};
 
   private final Field<?>[] fields;
-  private final ColumnDecoder[] columns;
+  private final ColumnDecoder[] decoders;
 
   public RowDecoder(List<? extends Field<?>> fields) {
     this.fields = fields.toArray(Field<?>[]::new);
-    this.columns = fields.stream().map(ColumnDecoder::of).toArray(ColumnDecoder[]::new);
+    this.decoders = fields.stream().map(ColumnDecoder::of).toArray(ColumnDecoder[]::new);
   }
 
   Field<?> field(int index) {
@@ -59,9 +59,9 @@ public final class RowDecoder {
     return Arrays.copyOf(values, Math.max(width(), 4 * values.length));
   }
 
-  private void read(ResultSet rows, @Nullable Object[] into, int offset) throws SQLException {
-    for (int i = 0; i < columns.length; i++) {
-      into[offset + i] = columns[i].read(rows, i + 1);
+  private void read(ResultSet rows, @Nullable Object[] target, int offset) throws SQLException {
+    for (int i = 0; i < decoders.length; i++) {
+      target[offset + i] = decoders[i].read(rows, i + 1);
     }
   }
 

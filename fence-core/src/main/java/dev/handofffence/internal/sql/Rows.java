@@ -11,19 +11,19 @@ import org.jspecify.annotations.Nullable;
 /** The unmodifiable result of a query. Each {@link Row} is a view of one shared array. */
 public final class Rows extends AbstractList<Row> {
 
-  private final RowDecoder columns;
+  private final RowDecoder decoder;
   private final @Nullable Object[] values;
   private final int size;
 
-  Rows(RowDecoder columns, @Nullable Object[] values, int size) {
-    this.columns = columns;
+  Rows(RowDecoder decoder, @Nullable Object[] values, int size) {
+    this.decoder = decoder;
     this.values = values;
     this.size = size;
   }
 
   @Override
   public Row get(int index) {
-    return new Row(columns, values, Objects.checkIndex(index, size) * columns.width());
+    return new Row(decoder, values, Objects.checkIndex(index, size) * decoder.width());
   }
 
   @Override
@@ -57,6 +57,6 @@ public final class Rows extends AbstractList<Row> {
   }
 
   boolean isResultOf(Statement query) {
-    return columns == query.rows();
+    return decoder == query.rows();
   }
 }

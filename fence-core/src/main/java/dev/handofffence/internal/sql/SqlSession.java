@@ -32,8 +32,9 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
    */
   public static SqlSession of(Connection connection, Configuration caller) {
     Settings settings = caller.settings();
-    boolean logs = !Boolean.FALSE.equals(settings.isExecuteLogging()) && JOOQ_LOG.isDebugEnabled();
-    if (!logs
+    boolean isLogging =
+        !Boolean.FALSE.equals(settings.isExecuteLogging()) && JOOQ_LOG.isDebugEnabled();
+    if (!isLogging
         && Stream.of(caller.executeListenerProviders())
             .allMatch(SqlSession::onlyTranslatesErrors)) {
       return of(connection);
@@ -45,7 +46,7 @@ public record SqlSession(Connection connection, @Nullable Configuration jooq) {
             .set(caller.executeListenerProviders())
             .set(
                 new Settings()
-                    .withExecuteLogging(logs)
+                    .withExecuteLogging(isLogging)
                     .withExecuteListenerStartInvocationOrder(
                         settings.getExecuteListenerStartInvocationOrder())
                     .withExecuteListenerEndInvocationOrder(

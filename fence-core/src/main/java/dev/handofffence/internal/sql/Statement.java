@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 public final class Statement {
 
   /** The parameter prefix, which cannot occur elsewhere in the rendered SQL. */
-  private static final String MARK = "\u0001";
+  private static final String PARAMETER_PREFIX = "\u0001";
 
-  private static final Pattern MARKED = Pattern.compile(MARK + "(\\w+)");
+  private static final Pattern NAMED_PARAMETER = Pattern.compile(PARAMETER_PREFIX + "(\\w+)");
 
-  private static final DSLContext RENDER =
+  private static final DSLContext RENDERER =
       DSL.using(
           SQLDialect.POSTGRES,
-          new Settings().withRenderFormatted(false).withRenderNamedParamPrefix(MARK));
+          new Settings().withRenderFormatted(false).withRenderNamedParamPrefix(PARAMETER_PREFIX));
 
   private final @Nullable Query query;
   private final String text;
@@ -66,18 +66,18 @@ public final class Statement {
 
   private static Statement render(Query query, @Nullable RowDecoder rows) {
     List<String> parameters = new ArrayList<>();
-    Matcher marked = MARKED.matcher(RENDER.renderNamedParams(query));
+    Matcher matcher = NAMED_PARAMETER.matcher(RENDERER.renderNamedParams(query));
     StringBuilder text = new StringBuilder();
-    while (marked.find()) {
-      String name = marked.group(1);
+    while (matcher.find()) {
+      String name = matcher.group(1);
       if (Character.isDigit(name.charAt(0))) {
         throw new IllegalArgumentException(
             "Bind value " + name + " is neither a named parameter nor inlined: " + query);
       }
       parameters.add(name);
-      marked.appendReplacement(text, "?");
+      matcher.appendReplacement(text, "?");
     }
-    return new Statement(query, marked.appendTail(text).toString(), List.copyOf(parameters), rows);
+    return new Statement(query, matcher.appendTail(text).toString(), List.copyOf(parameters), rows);
   }
 
   public String text() {

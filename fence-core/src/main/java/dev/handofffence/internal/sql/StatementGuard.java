@@ -35,7 +35,7 @@ public final class StatementGuard {
   private final long abortTimeoutMillis;
 
   /** Held while a cancel request is in flight. */
-  private final ReentrantLock delivery = new ReentrantLock();
+  private final ReentrantLock cancelLock = new ReentrantLock();
 
   private @Nullable PGConnection current;
   private boolean canceled;
@@ -64,11 +64,11 @@ public final class StatementGuard {
   /** Exits the section, waiting for any cancel request in flight. Idempotent. */
   public void exit() {
     if (end()) {
-      delivery.lock();
+      cancelLock.lock();
       try {
         // Acquiring the lock proves that no cancel request is in flight.
       } finally {
-        delivery.unlock();
+        cancelLock.unlock();
       }
     }
   }
@@ -89,7 +89,7 @@ public final class StatementGuard {
     PGConnection target = current;
     if (target != null) {
       try {
-        executor.execute(() -> deliver(target));
+        executor.execute(() -> sendCancelRequests(target));
         executor.execute(() -> abortAfterTimeout(target));
       } catch (RuntimeException | Error e) { // no thread could be started to send the request
         abort(target);
@@ -97,10 +97,10 @@ public final class StatementGuard {
     }
   }
 
-  private void deliver(PGConnection target) {
+  private void sendCancelRequests(PGConnection target) {
     long delay = initialDelayMillis;
     while (!endsWithin(delay, target)) {
-      delivery.lock();
+      cancelLock.lock();
       try {
         if (isCurrent(target)) {
           target.cancelQuery();
@@ -108,7 +108,7 @@ public final class StatementGuard {
       } catch (SQLException e) {
         // The next iteration retries.
       } finally {
-        delivery.unlock();
+        cancelLock.unlock();
       }
       delay = Math.min(2 * delay, MAX_DELAY_MILLIS);
     }
@@ -140,13 +140,15 @@ public final class StatementGuard {
   }
 
   private synchronized boolean endsWithin(long millis, PGConnection target) {
-    long end = System.nanoTime() + MILLISECONDS.toNanos(millis);
+    long deadline = System.nanoTime() + MILLISECONDS.toNanos(millis);
     try {
-      for (long left = end - System.nanoTime(); current == target; left = end - System.nanoTime()) {
-        if (left <= 0) {
+      for (long remaining = deadline - System.nanoTime();
+          current == target;
+          remaining = deadline - System.nanoTime()) {
+        if (remaining <= 0) {
           return false;
         }
-        NANOSECONDS.timedWait(this, left);
+        NANOSECONDS.timedWait(this, remaining);
       }
       return true;
     } catch (InterruptedException e) {

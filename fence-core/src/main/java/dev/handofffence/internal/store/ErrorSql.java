@@ -32,20 +32,20 @@ public final class ErrorSql {
       long scopeKey, UUID workId, ErrorSource source, int number, ApplicationError error) {}
 
   private static final ArrayColumn<Entry, Long> SCOPE_KEY =
-      given(ATTEMPT_ERROR.SCOPE_KEY, Entry::scopeKey);
+      column(ATTEMPT_ERROR.SCOPE_KEY, Entry::scopeKey);
   private static final ArrayColumn<Entry, UUID> WORK_ID =
-      given(ATTEMPT_ERROR.WORK_ID, Entry::workId);
+      column(ATTEMPT_ERROR.WORK_ID, Entry::workId);
   private static final ArrayTable<Entry> ENTRIES =
       new ArrayTable<>(
           List.of(
               SCOPE_KEY,
               WORK_ID,
-              given(ATTEMPT_ERROR.SOURCE, entry -> entry.source.name().toLowerCase(Locale.ROOT)),
-              given(ATTEMPT_ERROR.NUMBER, Entry::number),
-              given(ATTEMPT_ERROR.SLOT, entry -> Math.min(entry.number, MAX_ROWS)),
-              given(ATTEMPT_ERROR.EXCEPTION_CLASS, entry -> entry.error.exceptionClass()),
-              given(ATTEMPT_ERROR.MESSAGE, entry -> entry.error.message()),
-              given(ATTEMPT_ERROR.STACK_TRACE, entry -> entry.error.stackTrace())));
+              column(ATTEMPT_ERROR.SOURCE, entry -> entry.source.name().toLowerCase(Locale.ROOT)),
+              column(ATTEMPT_ERROR.NUMBER, Entry::number),
+              column(ATTEMPT_ERROR.SLOT, entry -> Math.min(entry.number, MAX_ROWS)),
+              column(ATTEMPT_ERROR.EXCEPTION_CLASS, entry -> entry.error.exceptionClass()),
+              column(ATTEMPT_ERROR.MESSAGE, entry -> entry.error.message()),
+              column(ATTEMPT_ERROR.STACK_TRACE, entry -> entry.error.stackTrace())));
 
   private static final Script INSERT = Script.of(upsert());
 
@@ -90,7 +90,7 @@ public final class ErrorSql {
             .set(ATTEMPT_ERROR.STACK_TRACE, excluded(ATTEMPT_ERROR.STACK_TRACE)));
   }
 
-  private static <T> ArrayColumn<Entry, T> given(Field<T> column, Function<Entry, T> value) {
+  private static <T> ArrayColumn<Entry, T> column(Field<T> column, Function<Entry, T> value) {
     return ArrayColumn.of("error", column.getName(), column.getDataType(), value);
   }
 }

@@ -49,7 +49,7 @@ public final class LookupSql {
 
   public static final Field<byte[]> RESULT =
       field(
-              ofPermits(PERMIT.RESULT)
+              selectFromPermits(PERMIT.RESULT)
                   .and(PERMIT.STATE.eq(inline(PermitState.applied)))
                   .orderBy(PERMIT.LEASE_GENERATION.desc())
                   .limit(inline(1)))
@@ -60,7 +60,7 @@ public final class LookupSql {
               WORK_STATE.CODE,
               WORK_STATE.REASON,
               field(
-                  ofPermits(PERMIT.CODE)
+                  selectFromPermits(PERMIT.CODE)
                       .and(PERMIT.CODE.isNotNull())
                       .orderBy(PERMIT.LEASE_GENERATION.desc())
                       .limit(inline(1))))
@@ -112,11 +112,11 @@ public final class LookupSql {
 
   private LookupSql() {}
 
-  private static Field<String> lastReference(Condition permits) {
+  private static Field<String> lastReference(Condition filter) {
     return field(
-        ofPermits(PERMIT.REFERENCE)
+        selectFromPermits(PERMIT.REFERENCE)
             .and(PERMIT.REFERENCE.isNotNull())
-            .and(permits)
+            .and(filter)
             .orderBy(PERMIT.LEASE_GENERATION.desc())
             .limit(inline(1)));
   }
@@ -186,7 +186,7 @@ public final class LookupSql {
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // scope keys can collide
   }
 
-  private static <T> SelectConditionStep<Record1<T>> ofPermits(Field<T> column) {
+  private static <T> SelectConditionStep<Record1<T>> selectFromPermits(Field<T> column) {
     return select(column)
         .from(PERMIT)
         .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))

@@ -63,7 +63,7 @@ public final class WakeSql {
    */
   public static Statement notifyOnePerElement(Param<String[]> contracts) {
     Field<String> contract = field(name("contract_name"), SQLDataType.VARCHAR);
-    Table<?> wanted =
+    Table<?> jobCounts =
         select(contract, count().as("jobs"))
             .from(table("unnest({0})", contracts).as("given", "contract_name"))
             .groupBy(contract)
@@ -71,7 +71,7 @@ public final class WakeSql {
     Table<?> chosen = idleWorkers(contract, field(name("wanted", "jobs"), SQLDataType.INTEGER));
     return Statement.of(
         select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
-            .from(wanted, lateral(chosen)));
+            .from(jobCounts, lateral(chosen)));
   }
 
   /** Wakes one random idle worker that runs the contract. */
@@ -96,9 +96,9 @@ public final class WakeSql {
   }
 
   /** Waits for notifications on a dedicated connection, and returns their payloads. */
-  public static List<String> await(Connection listening, Duration timeout) throws SQLException {
+  public static List<String> await(Connection connection, Duration timeout) throws SQLException {
     var notifications =
-        listening
+        connection
             .unwrap(PGConnection.class)
             .getNotifications(Math.toIntExact(Math.max(1, timeout.toMillis())));
     return notifications == null

@@ -56,9 +56,9 @@ public final class WorkReader {
       WorkContract<P, ?> contract, String version, String format, byte[] payload) {
     PayloadCodec<P> codec =
         codec(contract, version)
-            .filter(reads -> reads.format().equals(format))
+            .filter(candidate -> candidate.format().equals(format))
             .orElseThrow(() -> unreadable("version " + version + " in format " + format, null));
-    return decoded(codec, payload);
+    return decode(codec, payload);
   }
 
   /** Returns the payload codec for a version, or empty if the version is not supported. */
@@ -77,10 +77,10 @@ public final class WorkReader {
     } else if (!contract.resultCodec().format().equals(format)) {
       throw unreadable("a result in format " + format, null);
     }
-    return Optional.of(decoded(contract.resultCodec(), result));
+    return Optional.of(decode(contract.resultCodec(), result));
   }
 
-  private static <T> T decoded(PayloadCodec<T> codec, byte[] bytes) {
+  private static <T> T decode(PayloadCodec<T> codec, byte[] bytes) {
     try {
       return Objects.requireNonNull(codec.decode(bytes), "value");
     } catch (Exception e) {

@@ -10,8 +10,8 @@ public enum QueryCanceler implements Executor {
   INSTANCE;
 
   @Override
-  public void execute(Runnable delivery) {
-    Thread thread = new Thread(delivery, "handoff-fence-cancel");
+  public void execute(Runnable task) {
+    Thread thread = new Thread(task, "handoff-fence-cancel");
     thread.setDaemon(true);
     thread.start();
   }

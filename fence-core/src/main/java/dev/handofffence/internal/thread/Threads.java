@@ -64,12 +64,12 @@ public final class Threads {
    * flag.
    */
   public static void awaitUninterruptibly(Object monitor, long nanos) {
-    long until = System.nanoTime() + nanos;
+    long deadline = System.nanoTime() + nanos;
     boolean interrupted = false;
     boolean waiting = true;
     while (waiting) {
       try {
-        TimeUnit.NANOSECONDS.timedWait(monitor, Math.max(1_000_000, until - System.nanoTime()));
+        TimeUnit.NANOSECONDS.timedWait(monitor, Math.max(1_000_000, deadline - System.nanoTime()));
         waiting = false;
       } catch (InterruptedException e) {
         interrupted = true;
@@ -81,8 +81,8 @@ public final class Threads {
   }
 
   /** Parks the current thread. Returns early on interrupt, and preserves the flag. */
-  public static void pause(Duration pause) {
-    LockSupport.parkNanos(pause.toNanos());
+  public static void pause(Duration duration) {
+    LockSupport.parkNanos(duration.toNanos());
   }
 
   /** Acquires a lock on a thread that the library owns. Returns false on timeout or interrupt. */
@@ -96,12 +96,12 @@ public final class Threads {
 
   /** Waits uninterruptibly for a latch. Returns false on timeout. */
   public static boolean await(CountDownLatch latch, Duration timeout) {
-    long until = System.nanoTime() + timeout.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
     try {
       while (true) {
         try {
-          return latch.await(until - System.nanoTime(), TimeUnit.NANOSECONDS);
+          return latch.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
           interrupted = true;
         }
@@ -115,11 +115,11 @@ public final class Threads {
 
   /** Waits uninterruptibly for a thread to terminate. Returns false on timeout. */
   public static boolean join(Thread thread, Duration timeout) {
-    long until = System.nanoTime() + timeout.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
-    while (thread.isAlive() && until - System.nanoTime() > 0) {
+    while (thread.isAlive() && deadline - System.nanoTime() > 0) {
       try {
-        TimeUnit.NANOSECONDS.timedJoin(thread, Math.max(1_000_000, until - System.nanoTime()));
+        TimeUnit.NANOSECONDS.timedJoin(thread, Math.max(1_000_000, deadline - System.nanoTime()));
       } catch (InterruptedException e) {
         interrupted = true;
       }

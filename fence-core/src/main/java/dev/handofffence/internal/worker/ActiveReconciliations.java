@@ -27,9 +27,9 @@ final class ActiveReconciliations {
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int slots;
-  private final int maxOpen;
+  private final int maxCalls;
 
-  private final Map<UUID, Call> open = new HashMap<>();
+  private final Map<UUID, Call> calls = new HashMap<>();
 
   private record Call(Due due, long startedAt, long timeoutNanos) {
     long age() {
@@ -44,16 +44,16 @@ final class ActiveReconciliations {
   /** Allows one reconciler per four executors, plus up to {@code concurrency} stuck calls. */
   ActiveReconciliations(int concurrency) {
     this.slots = Math.max(1, concurrency / EXECUTORS_PER_RECONCILER);
-    this.maxOpen = slots + concurrency;
+    this.maxCalls = slots + concurrency;
   }
 
   synchronized boolean isOpen(UUID work) {
-    return open.containsKey(work);
+    return calls.containsKey(work);
   }
 
   /** Returns an issue if any reconciler is still running after its timeout. */
   synchronized Optional<HealthIssue> issue() {
-    long stuck = open.values().stream().filter(Call::isStuck).count();
+    long stuck = calls.values().stream().filter(Call::isStuck).count();
     return stuck == 0
         ? Optional.empty()
         : Optional.of(new HealthIssue(Problem.EXECUTORS_STUCK, stuck + " reconcilers are stuck"));
@@ -63,13 +63,13 @@ final class ActiveReconciliations {
    * Waits briefly for a slot. Returns false if slow calls occupy every slot that the job could use.
    */
   synchronized boolean awaitSlot(Due due) {
-    Predicate<Call> ofContract = call -> call.due.contractKey() == due.contractKey();
-    return awaitSlot(ofContract.and(call -> call.due.scopeKey() == due.scopeKey()), 1)
-        && awaitSlot(ofContract, SCOPES_PER_CONTRACT);
+    Predicate<Call> sameContract = call -> call.due.contractKey() == due.contractKey();
+    return awaitSlot(sameContract.and(call -> call.due.scopeKey() == due.scopeKey()), 1)
+        && awaitSlot(sameContract, SCOPES_PER_CONTRACT);
   }
 
   private boolean awaitSlot(Predicate<Call> competing, int factor) {
-    while (count(competing) >= factor * maxOpen
+    while (count(competing) >= factor * maxCalls
         || count(competing.and(call -> !call.isStuck())) >= factor * slots) {
       if (count(competing.and(call -> call.age() < SLOW_NANOS)) == 0) {
         return false;
@@ -80,7 +80,7 @@ final class ActiveReconciliations {
   }
 
   private int count(Predicate<Call> condition) {
-    return (int) open.values().stream().filter(condition).count();
+    return (int) calls.values().stream().filter(condition).count();
   }
 
   /** Waits up to one second for any call to return. */
@@ -89,11 +89,11 @@ final class ActiveReconciliations {
   }
 
   synchronized void begin(Due due, long timeoutNanos) {
-    open.put(due.workId(), new Call(due, System.nanoTime(), timeoutNanos));
+    calls.put(due.workId(), new Call(due, System.nanoTime(), timeoutNanos));
   }
 
   synchronized void end(UUID work) {
-    open.remove(work);
+    calls.remove(work);
     notifyAll();
   }
 }

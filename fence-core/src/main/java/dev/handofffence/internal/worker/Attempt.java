@@ -38,7 +38,7 @@ final class Attempt {
   /** The thread pool must start an attempt within a third of the configured lease duration. */
   private static final int START_TIMEOUT_DIVISOR = 3;
 
-  private enum Start {
+  private enum StartState {
     WAITING,
     SUBMITTED,
     STARTED,
@@ -47,16 +47,16 @@ final class Attempt {
 
   private final ClaimedWork work;
   private final ContractRow contractRow;
-  private final Registration<?, ?> contract;
+  private final Registration<?, ?> registration;
   private final Engine engine;
   private final long claimedAt;
   private final CancellationSource cancellation = new CancellationSource();
   private final CancellationSource timeout = new CancellationSource();
-  private final AtomicReference<Start> start = new AtomicReference<>(Start.WAITING);
+  private final AtomicReference<StartState> startState = new AtomicReference<>(StartState.WAITING);
 
   private volatile long leaseEndsAt;
   private volatile long renewAt;
-  private volatile boolean lost;
+  private volatile boolean leaseLost;
   private volatile boolean running;
   private volatile boolean called;
   private boolean sent;
@@ -79,12 +79,12 @@ final class Attempt {
   Attempt(
       ClaimedWork work,
       ContractRow contractRow,
-      Registration<?, ?> contract,
+      Registration<?, ?> registration,
       Engine engine,
       long claimedAt) {
     this.work = work;
     this.contractRow = contractRow;
-    this.contract = contract;
+    this.registration = registration;
     this.engine = engine;
     this.claimedAt = claimedAt;
     extend(claimedAt, work.leaseNanos());
@@ -107,7 +107,7 @@ final class Attempt {
   }
 
   Registration<?, ?> contract() {
-    return contract;
+    return registration;
   }
 
   Engine engine() {
@@ -125,7 +125,7 @@ final class Attempt {
 
   /** Cancels the executor's token. Application callbacks run on the calling thread. */
   void cancel() {
-    if (lost) {
+    if (leaseLost) {
       timeout.cancel(); // first, because application callbacks may throw or block
     }
     cancellation.cancel();
@@ -151,14 +151,14 @@ final class Attempt {
   }
 
   void markLeaseLost() {
-    lost = true;
+    leaseLost = true;
   }
 
   /** Returns true at most once, and only while the executor is running. */
   synchronized boolean shouldReportLoss() {
-    boolean changed = running && !lossReported;
-    lossReported |= changed;
-    return changed;
+    boolean shouldReport = running && !lossReported;
+    lossReported |= shouldReport;
+    return shouldReport;
   }
 
   long leaseEndsAt() {
@@ -171,37 +171,37 @@ final class Attempt {
 
   /** Whether the lease is valid by the local clock. */
   boolean hasLease(long now) {
-    return !lost && leaseEndsAt - now > 0;
+    return !leaseLost && leaseEndsAt - now > 0;
   }
 
   boolean isStartOverdue(long now) {
     return nanosSinceClaim(now) > contractRow.leaseDuration().toNanos() / START_TIMEOUT_DIVISOR;
   }
 
-  void submitted() {
-    start.set(Start.SUBMITTED);
+  void markSubmitted() {
+    startState.set(StartState.SUBMITTED);
   }
 
   /** Takes responsibility for finishing the attempt. Succeeds for only one caller. */
   boolean begin() {
-    return start.compareAndSet(Start.SUBMITTED, Start.STARTED);
+    return startState.compareAndSet(StartState.SUBMITTED, StartState.STARTED);
   }
 
   /** Withdraws an attempt that the thread pool has not started. Its slot stays occupied. */
   boolean withdraw() {
-    return start.compareAndSet(Start.SUBMITTED, Start.WITHDRAWN);
+    return startState.compareAndSet(StartState.SUBMITTED, StartState.WITHDRAWN);
   }
 
   /** Returns true, once, when the thread pool reaches a withdrawn attempt. */
   boolean acknowledgeWithdrawal() {
-    return start.compareAndSet(Start.WITHDRAWN, Start.STARTED);
+    return startState.compareAndSet(StartState.WITHDRAWN, StartState.STARTED);
   }
 
   boolean wasCalled() {
     return called;
   }
 
-  void called() {
+  void markCalled() {
     called = true;
   }
 
@@ -211,10 +211,10 @@ final class Attempt {
 
   /** Whether the attempt occupies a slot: it is executing, or withdrawn but still queued. */
   boolean isRunning() {
-    return running || start.get() == Start.WITHDRAWN;
+    return running || startState.get() == StartState.WITHDRAWN;
   }
 
-  void running(boolean value) {
+  void setRunning(boolean value) {
     running = value;
   }
 
@@ -264,7 +264,7 @@ final class Attempt {
     return isFirst;
   }
 
-  void sent(boolean value) {
+  void setSent(boolean value) {
     sent = value;
   }
 
@@ -273,8 +273,8 @@ final class Attempt {
     if (exit == Exit.THROTTLED) {
       return new ProviderResponse(claim(), false, delay);
     }
-    boolean counts = sent && hasProvider() && exit != Exit.CLAIM_RELEASED;
-    return counts
+    boolean affectsCircuit = sent && hasProvider() && exit != Exit.CLAIM_RELEASED;
+    return affectsCircuit
         ? new ProviderResponse(
             claim(), exit == Exit.RETRY || exit == Exit.UNKNOWN || exit == Exit.RECONCILE, null)
         : null;

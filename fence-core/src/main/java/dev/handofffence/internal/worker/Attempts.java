@@ -51,7 +51,7 @@ final class Attempts {
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
 
   /** The number of reserved or occupied slots. */
-  private int used;
+  private int usedSlots;
 
   /** The exponential moving average of the attempt duration. */
   private long meanNanos = MAX_WAIT_NANOS;
@@ -114,8 +114,8 @@ final class Attempts {
 
   /** Reserves up to {@code max} free slots and returns their number. */
   synchronized int reserve(int max) {
-    int reserved = Math.min(max, slots - used);
-    used += reserved;
+    int reserved = Math.min(max, slots - usedSlots);
+    usedSlots += reserved;
     return reserved;
   }
 
@@ -130,7 +130,7 @@ final class Attempts {
    * @param needsSlot true if the next attempts cannot be prefetched
    */
   synchronized void awaitCapacity(boolean needsSlot, long nanos) {
-    if (used >= slots && (needsSlot || !shouldPrefetch())) {
+    if (usedSlots >= slots && (needsSlot || !shouldPrefetch())) {
       Threads.awaitUninterruptibly(this, nanos);
     }
   }
@@ -140,9 +140,11 @@ final class Attempts {
    * next claim can fill all slots with one commit.
    */
   synchronized void awaitAllSlots(long nanos) {
-    long until = System.nanoTime() + nanos;
-    for (long left = nanos; used > 0 && left > 0; left = until - System.nanoTime()) {
-      Threads.awaitUninterruptibly(this, left);
+    long deadline = System.nanoTime() + nanos;
+    for (long remaining = nanos;
+        usedSlots > 0 && remaining > 0;
+        remaining = deadline - System.nanoTime()) {
+      Threads.awaitUninterruptibly(this, remaining);
     }
   }
 
@@ -152,12 +154,12 @@ final class Attempts {
    * @param reserved the result of {@link #reserve}
    */
   void start(List<Attempt> claimed, int reserved) {
-    int first = Math.min(reserved, claimed.size());
+    int startCount = Math.min(reserved, claimed.size());
     synchronized (this) {
-      used -= reserved - first;
-      waiting.addAll(claimed.subList(first, claimed.size()));
+      usedSlots -= reserved - startCount;
+      waiting.addAll(claimed.subList(startCount, claimed.size()));
     }
-    claimed.subList(0, first).forEach(this::execute);
+    claimed.subList(0, startCount).forEach(this::execute);
     startWaiting();
   }
 
@@ -189,8 +191,9 @@ final class Attempts {
   }
 
   private static boolean hasWaitedTooLong(Attempt attempt, long now) {
-    long bound = Math.min(MAX_WAIT_NANOS, attempt.contractRow().leaseDuration().toNanos() / 10);
-    return attempt.nanosSinceClaim(now) > bound;
+    long maxWaitNanos =
+        Math.min(MAX_WAIT_NANOS, attempt.contractRow().leaseDuration().toNanos() / 10);
+    return attempt.nanosSinceClaim(now) > maxWaitNanos;
   }
 
   private int maxWaiting() {
@@ -212,16 +215,16 @@ final class Attempts {
 
   private synchronized @Nullable Attempt nextPrefetched() {
     releaseOverdue();
-    Attempt next = used < slots ? waiting.poll() : null;
-    used += next == null ? 0 : 1;
+    Attempt next = usedSlots < slots ? waiting.poll() : null;
+    usedSlots += next == null ? 0 : 1;
     return next;
   }
 
   /** An application's thread pool can throw anything, even after it has started the task. */
   private void execute(Attempt attempt) {
-    attempt.submitted();
+    attempt.markSubmitted();
     try {
-      executor.execute(() -> occupySlot(attempt));
+      executor.execute(() -> runInSlot(attempt));
     } catch (Throwable e) { // rejected, or thread creation failed
       if (attempt.begin()) {
         freeSlot();
@@ -242,7 +245,7 @@ final class Attempts {
           attempt.workId(),
           Failures.describe(failure),
           attempt.engine().context().config().redact(failure).throwable());
-    } catch (Throwable again) {
+    } catch (Throwable loggingFailure) {
       // The job's history still records the rejection.
     }
   }
@@ -274,7 +277,7 @@ final class Attempts {
   }
 
   /** Runs an attempt, then any prefetched attempts on the same thread. */
-  private void occupySlot(Attempt first) {
+  private void runInSlot(Attempt first) {
     Attempt next = first.begin() ? first : null;
     if (next == null) {
       freeWithdrawnSlot(first);
@@ -287,13 +290,13 @@ final class Attempts {
   /** Runs an attempt and returns the next one for this thread, if any. */
   private @Nullable Attempt run(Attempt attempt) {
     long startedAt = System.nanoTime();
-    attempt.running(true);
+    attempt.setRunning(true);
     try {
       attempt.engine().invoke(attempt);
     } catch (Throwable e) {
       // Error handling itself failed. The outcome is ambiguous by default.
     }
-    attempt.running(false);
+    attempt.setRunning(false);
     attempt.engine().ended(attempt);
     return nextOnThisThread(System.nanoTime() - startedAt);
   }
@@ -308,7 +311,7 @@ final class Attempts {
     synchronized (this) {
       meanNanos += (elapsedNanos - meanNanos) / SMOOTHING_DIVISOR;
       cooldown = Math.max(0, cooldown - 1);
-      used--;
+      usedSlots--;
       Attempt next = nextPrefetched();
       if (next == null || shouldPrefetch()) {
         notifyAll();
@@ -318,7 +321,7 @@ final class Attempts {
   }
 
   private synchronized void freeSlot() {
-    used--;
+    usedSlots--;
     notifyAll();
   }
 }

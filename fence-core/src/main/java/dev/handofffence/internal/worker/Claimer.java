@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Claimer {
 
   /** The maximum number of jobs per round trip. */
-  private static final int BATCH = 200;
+  private static final int MAX_BATCH_SIZE = 200;
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -45,7 +45,7 @@ final class Claimer {
   private final Engine engine;
   private final Attempts attempts;
   private final Registrations contracts;
-  private final DispatchPoller dispatch;
+  private final DispatchPoller poller;
   private final LostLeases lostLeases;
   private final FairScheduler scheduler;
   private final FlowWaits waits;
@@ -60,7 +60,7 @@ final class Claimer {
   private boolean expectsWork;
 
   /** The duration of the last claim query. */
-  private long elapsedNanos;
+  private long lastClaimNanos;
 
   private boolean needsSlot;
   private boolean hasDeclaredProviders;
@@ -74,13 +74,13 @@ final class Claimer {
     scheduler.skipWhile(waits::isWaiting);
     this.attempts = engine.context().attempts();
     this.contracts = config.contracts();
-    this.dispatch =
+    this.poller =
         new DispatchPoller(
             config.store(), engine.context().rows(), row -> contracts.find(row) != null);
     this.lostLeases = new LostLeases(config.store());
   }
 
-  enum Found {
+  enum ClaimStatus {
     /** More jobs may be due. */
     WORK,
     /** No job can be claimed now. */
@@ -90,39 +90,42 @@ final class Claimer {
   }
 
   /** Claims and starts one batch of up to {@code max} jobs. */
-  Found claim(int max) throws SQLException {
+  ClaimStatus claim(int max) throws SQLException {
     declareProviders();
     recover();
     waits.refresh(System.nanoTime());
     needsSlot = !scheduler.isEmpty() && !canPrefetch(scheduler.nextContract());
-    List<Attempt> claimed = new ArrayList<>(BATCH); // presized: add() must not run out of memory
-    int reserved = attempts.reserve(Math.min(max, BATCH));
+    List<Attempt> claimed =
+        new ArrayList<>(MAX_BATCH_SIZE); // presized: add() must not run out of memory
+    int reserved = attempts.reserve(Math.min(max, MAX_BATCH_SIZE));
     try {
       if (reserved == 0 && (needsSlot || attempts.prefetchCapacity() == 0)) {
-        return Found.NO_CAPACITY;
+        return ClaimStatus.NO_CAPACITY;
       } else if (scheduler.isEmpty() || (!expectsWork && nextPollAt - System.nanoTime() <= 0)) {
         poll();
       }
       expectsWork = false;
       if (scheduler.isEmpty()) {
-        return Found.NOTHING;
+        return ClaimStatus.NOTHING;
       }
       needsSlot = !canPrefetch(scheduler.nextContract());
       int slots =
-          Math.min(Math.min(max, BATCH), reserved + (needsSlot ? 0 : attempts.prefetchCapacity()));
+          Math.min(
+              Math.min(max, MAX_BATCH_SIZE),
+              reserved + (needsSlot ? 0 : attempts.prefetchCapacity()));
       if (slots == 0) {
-        return Found.NO_CAPACITY;
+        return ClaimStatus.NO_CAPACITY;
       }
       List<PartitionCursor> partitions =
           scheduler.next(contract -> canPrefetch(contract) != needsSlot);
       claim(partitions, slots, claimed);
       needsPoll |=
           !claimed.isEmpty() || partitions.stream().anyMatch(PartitionCursor::isAfterStart);
-      return needsPoll || !scheduler.isEmpty() ? Found.WORK : Found.NOTHING;
+      return needsPoll || !scheduler.isEmpty() ? ClaimStatus.WORK : ClaimStatus.NOTHING;
     } finally {
       attempts.start(claimed, reserved);
       if (needsSlot && !claimed.isEmpty()) {
-        attempts.awaitAllSlots(elapsedNanos / BATCH_WAIT_DIVISOR);
+        attempts.awaitAllSlots(lastClaimNanos / BATCH_WAIT_DIVISOR);
       }
     }
   }
@@ -138,10 +141,12 @@ final class Claimer {
 
   /** Whether this worker declares a schedule, or {@link #recover} has seen one. Thread-safe. */
   boolean hasSchedules() {
-    return dispatch.hasSchedules() || engine.context().config().scheduler().hasDeclarations();
+    return poller.hasSchedules() || engine.context().config().scheduler().hasDeclarations();
   }
 
-  /** Looks for schedules before the first claim, at no extra round trip if there are none. */
+  /**
+   * Returns whether any schedule exists. Reuses the recovery query that precedes the first claim.
+   */
   boolean findSchedules() throws SQLException {
     recover();
     if (hasSchedules()) {
@@ -188,14 +193,14 @@ final class Claimer {
       throws SQLException {
     if (engine.stats().beginClaim()) {
       try {
-        hold(partitions, slots, claimed);
+        claimBatch(partitions, slots, claimed);
       } finally {
         engine.stats().endClaim();
       }
     }
   }
 
-  private void hold(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
+  private void claimBatch(List<PartitionCursor> partitions, int slots, List<Attempt> claimed)
       throws SQLException {
     long sentAt = System.nanoTime();
     int maxPerPartition = (slots + partitions.size() - 1) / partitions.size();
@@ -204,21 +209,21 @@ final class Claimer {
             .runtime()
             .inOneRoundTrip(
                 c -> engine.context().leases().claim(c, partitions, slots, maxPerPartition));
-    elapsedNanos = System.nanoTime() - sentAt;
+    lastClaimNanos = System.nanoTime() - sentAt;
     if (batch.allotments().isEmpty()) {
-      scheduler.recordClaims(batch.jobs(), slots, maxPerPartition, elapsedNanos);
+      scheduler.recordClaims(batch.jobs(), slots, maxPerPartition, lastClaimNanos);
     } else {
-      scheduler.recordAllottedClaims(batch, elapsedNanos);
+      scheduler.recordAllottedClaims(batch, lastClaimNanos);
       for (int i = 0; i < partitions.size(); i++) {
         waits.record(
-            partitions.get(i).partition(), batch.allotments().get(i), sentAt + elapsedNanos);
+            partitions.get(i).partition(), batch.allotments().get(i), sentAt + lastClaimNanos);
       }
     }
     for (ClaimedWork work : batch.jobs()) {
       ContractRow contractRow = contractRow(work.partition().contractKey());
       Registration<?, ?> contract = Objects.requireNonNull(contracts.find(contractRow));
       Attempt attempt = new Attempt(work, contractRow, contract, engine, sentAt);
-      if (engine.hold(attempt)) {
+      if (engine.track(attempt)) {
         claimed.add(attempt);
       } else {
         attempt.setOutcome(Exit.POSTPONED, "earlier_attempt_running", null);
@@ -229,10 +234,10 @@ final class Claimer {
 
   private void poll() throws SQLException {
     long startedAt = System.nanoTime();
-    PollResult poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
+    PollResult poll = engine.dispatcher().inOneRoundTrip(poller::poll);
     while (!poll.isComplete() && poll.partitions().stream().allMatch(waits::isWaiting)) {
       scheduler.add(poll.partitions());
-      poll = engine.dispatcher().inOneRoundTrip(dispatch::poll);
+      poll = engine.dispatcher().inOneRoundTrip(poller::poll);
     }
     long now = System.nanoTime();
     nextPollAt = now + Math.max(POLL_NANOS, POLL_COST_FACTOR * (now - startedAt));
@@ -246,13 +251,14 @@ final class Claimer {
     if (nextRecoveryAt - System.nanoTime() > 0) {
       return;
     }
-    List<LostLease> overdue = engine.dispatcher().inOneRoundTrip(c -> dispatch.overdue(c, BATCH));
+    List<LostLease> overdue =
+        engine.dispatcher().inOneRoundTrip(c -> poller.overdue(c, MAX_BATCH_SIZE));
     if (!overdue.isEmpty()) {
       engine.runtime().inOneRoundTrip(c -> lostLeases.settle(c, overdue)).stream()
           .filter(Objects::nonNull)
           .forEach(engine.stats()::recordTransition);
     }
-    nextRecoveryAt = System.nanoTime() + (overdue.size() < BATCH ? RECOVERY_NANOS : 0);
+    nextRecoveryAt = System.nanoTime() + (overdue.size() < MAX_BATCH_SIZE ? RECOVERY_NANOS : 0);
   }
 
   /**

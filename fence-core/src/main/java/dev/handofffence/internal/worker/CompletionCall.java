@@ -35,7 +35,7 @@ final class CompletionCall {
   private final long startedAt = System.nanoTime();
   private final AtomicBoolean hasEnded = new AtomicBoolean();
 
-  /** Set only while the transaction is known to own it. Guarded by this. */
+  /** The callback's connection; null outside its transaction. Guarded by this. */
   private @Nullable Connection connection;
 
   /** The callback's exception, before the transaction manager wraps it. */
@@ -90,18 +90,18 @@ final class CompletionCall {
   }
 
   private boolean deliver(Configuration tx) throws Exception {
-    Connection open = CallersTransaction.use(tx, acquired -> acquired);
+    Connection transaction = CallersTransaction.use(tx, acquired -> acquired);
     try {
-      setConnection(open);
+      setConnection(transaction);
       if (!hasEnded()
-          && CompletionSql.delete(open, config.store(), event.row())
+          && CompletionSql.delete(transaction, config.store(), event.row())
           && event.row().get(CompletionSql.IS_LATEST)) {
         invoke(
             tx,
             Objects.requireNonNull(
                 config.contracts().find(backlog().contract(), event.row().get(CONTRACT.VERSION))));
         config.queue().transactions().flush(tx);
-        requireCommittable(open);
+        requireCommittable(transaction);
       }
       return true;
     } catch (Exception e) {
@@ -112,17 +112,17 @@ final class CompletionCall {
     }
   }
 
-  private <P, R> void invoke(Configuration tx, Registration<P, R> contract) throws Exception {
-    Work<P, R> work = WorkReader.read(contract.definition(), event.row());
+  private <P, R> void invoke(Configuration tx, Registration<P, R> registration) throws Exception {
+    Work<P, R> work = WorkReader.read(registration.definition(), event.row());
     if (work.state().isTerminal()) { // otherwise an operator has retried the job
-      Objects.requireNonNull(contract.completionHandler()).onCompletion(tx.dsl(), work);
+      Objects.requireNonNull(registration.completionHandler()).onCompletion(tx.dsl(), work);
     }
   }
 
   /** Committing an aborted transaction rolls it back without an error. */
-  private static void requireCommittable(Connection open) throws SQLException {
-    if (open.unwrap(BaseConnection.class).getTransactionState() != TransactionState.OPEN) {
-      CompletionSql.probe(open);
+  private static void requireCommittable(Connection transaction) throws SQLException {
+    if (transaction.unwrap(BaseConnection.class).getTransactionState() != TransactionState.OPEN) {
+      CompletionSql.probe(transaction);
       throw new IllegalStateException(
           "A completion callback must not commit or roll back its transaction");
     }

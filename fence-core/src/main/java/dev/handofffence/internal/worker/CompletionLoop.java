@@ -152,8 +152,8 @@ final class CompletionLoop {
     long startedAt = System.nanoTime();
     List<Backlog> found =
         CompletionSql.find(connection, config.contracts().withCompletionHandler());
-    long pause = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), 10 * POLL_NANOS);
-    nextPollAt = startedAt + Math.max(POLL_NANOS, pause);
+    long delay = Math.min(POLL_COST_FACTOR * (System.nanoTime() - startedAt), 10 * POLL_NANOS);
+    nextPollAt = startedAt + Math.max(POLL_NANOS, delay);
     return found;
   }
 
@@ -179,7 +179,7 @@ final class CompletionLoop {
     for (CompletionEvent next = scheduler.start(); next != null; next = scheduler.start()) {
       CompletionEvent first = next;
       try {
-        threads.execute(() -> occupySlot(first));
+        threads.execute(() -> runInSlot(first));
       } catch (Throwable e) { // thread creation failed
         scheduler.finished(first.backlog(), 0);
         scheduler.claimed(List.of(), List.of(first));
@@ -189,7 +189,7 @@ final class CompletionLoop {
   }
 
   /** Runs a callback, then any waiting ones on the same thread. */
-  private void occupySlot(CompletionEvent first) {
+  private void runInSlot(CompletionEvent first) {
     for (CompletionEvent next = first; next != null; next = scheduler.start()) {
       CompletionCall call = new CompletionCall(context, next);
       try {

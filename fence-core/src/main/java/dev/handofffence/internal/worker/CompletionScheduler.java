@@ -25,11 +25,11 @@ final class CompletionScheduler {
   private static final long PREFETCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The shortest backoff. After this time, another worker can claim the event. */
-  private static final long CLAIM_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CLAIM_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int slots;
-  private final int perContract;
-  private final int perScope;
+  private final int maxPerContract;
+  private final int maxPerScope;
 
   /** The backlogs that may have due events, in round-robin order. */
   private final Set<Backlog> due = new LinkedHashSet<>();
@@ -42,8 +42,8 @@ final class CompletionScheduler {
 
   CompletionScheduler(int slots, boolean hasSeveralContracts) {
     this.slots = slots;
-    this.perContract = hasSeveralContracts ? share(slots) : slots;
-    this.perScope = share(perContract);
+    this.maxPerContract = hasSeveralContracts ? share(slots) : slots;
+    this.maxPerScope = share(maxPerContract);
   }
 
   private static int share(int slots) {
@@ -59,18 +59,18 @@ final class CompletionScheduler {
   synchronized List<Quota> nextClaim() {
     List<Quota> quotas = new ArrayList<>();
     List<Backlog> planned = new ArrayList<>(running);
-    int left = MAX_BATCH;
-    for (Iterator<Backlog> each = due.iterator();
-        each.hasNext() && left > 0 && planned.size() < slots; ) {
-      Backlog backlog = each.next();
-      int free = free(backlog, planned);
+    int remaining = MAX_BATCH;
+    for (Iterator<Backlog> iterator = due.iterator();
+        iterator.hasNext() && remaining > 0 && planned.size() < slots; ) {
+      Backlog backlog = iterator.next();
+      int free = freeSlots(backlog, planned);
       if (free > 0) {
-        long depth =
+        long prefetchPerSlot =
             PREFETCH_NANOS / (1 + meanNanos.getOrDefault(backlog.contract(), PREFETCH_NANOS));
-        int limit = (int) Math.min(left, Math.max(1, depth * free / due.size()));
+        int limit = (int) Math.min(remaining, Math.max(1, prefetchPerSlot * free / due.size()));
         quotas.add(new Quota(backlog, limit));
-        left -= limit;
-        if (quotas.size() >= depth) {
+        remaining -= limit;
+        if (quotas.size() >= prefetchPerSlot) {
           planned.add(backlog);
         }
       }
@@ -92,13 +92,13 @@ final class CompletionScheduler {
 
   /** Assigns a slot to the first event that can start, if any. */
   synchronized @Nullable CompletionEvent start() {
-    for (Iterator<CompletionEvent> each = waiting.iterator(); each.hasNext(); ) {
-      CompletionEvent event = each.next();
-      if (System.nanoTime() - event.claimedAt() > CLAIM_NANOS) {
-        each.remove();
+    for (Iterator<CompletionEvent> iterator = waiting.iterator(); iterator.hasNext(); ) {
+      CompletionEvent event = iterator.next();
+      if (System.nanoTime() - event.claimedAt() > CLAIM_TIMEOUT_NANOS) {
+        iterator.remove();
         due.add(event.backlog());
-      } else if (free(event.backlog(), running) > 0) {
-        each.remove();
+      } else if (freeSlots(event.backlog(), running) > 0) {
+        iterator.remove();
         running.add(event.backlog());
         return event;
       }
@@ -123,16 +123,17 @@ final class CompletionScheduler {
     waiting.clear();
   }
 
-  private int free(Backlog backlog, List<Backlog> occupied) {
-    int ofContract = 0;
-    int ofScope = 0;
+  private int freeSlots(Backlog backlog, List<Backlog> occupied) {
+    int usedByContract = 0;
+    int usedByScope = 0;
     for (Backlog other : occupied) {
       if (other.contract().equals(backlog.contract())) {
-        ofContract++;
-        ofScope += other.scopeKey() == backlog.scopeKey() ? 1 : 0;
+        usedByContract++;
+        usedByScope += other.scopeKey() == backlog.scopeKey() ? 1 : 0;
       }
     }
     return Math.min(
-        slots - occupied.size(), Math.min(perContract - ofContract, perScope - ofScope));
+        slots - occupied.size(),
+        Math.min(maxPerContract - usedByContract, maxPerScope - usedByScope));
   }
 }

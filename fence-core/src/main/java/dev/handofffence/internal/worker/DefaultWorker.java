@@ -5,7 +5,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.dispatch.Partition;
 import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
-import dev.handofffence.internal.worker.Claimer.Found;
+import dev.handofffence.internal.worker.Claimer.ClaimStatus;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import dev.handofffence.worker.WorkerHealth.State;
@@ -31,14 +31,14 @@ final class DefaultWorker implements Worker {
   private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The number of consecutive claims after which claims get their own connection. */
-  private static final int LOAD_STREAK = 4;
+  private static final int LOAD_THRESHOLD = 4;
 
-  private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long BLOCKED_THRESHOLD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How long shutdown waits for each thread. A thread that is blocked on its pool exits later. */
-  private static final Duration GRACE = Duration.ofSeconds(1);
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(1);
 
   private final WorkerContext context;
   private final WorkerConfig config;
@@ -46,12 +46,12 @@ final class DefaultWorker implements Worker {
   private final Claimer claimer;
   private final Loop loop;
   private final Heartbeat heartbeat;
-  private final ReconciliationLoop reconciling;
+  private final ReconciliationLoop reconciliations;
   private final CompletionLoop completions;
   private final Loop schedules;
-  private final Backoff polling;
+  private final Backoff pollBackoff;
   private final CancellationSource stop = new CancellationSource();
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final CountDownLatch terminated = new CountDownLatch(1);
 
   private volatile boolean hasPolled;
   private volatile boolean isIdle;
@@ -62,7 +62,7 @@ final class DefaultWorker implements Worker {
   private boolean draining;
 
   /** Consecutive claims without an empty poll or a long wait. Confined to the claim thread. */
-  private int streak;
+  private int consecutiveClaims;
 
   /** Whether a notification ended the last wait. Confined to the claim thread. */
   private boolean followsNotification;
@@ -83,7 +83,7 @@ final class DefaultWorker implements Worker {
             engine.rollups(),
             this::isWaitingForJobs,
             this::wake);
-    this.reconciling =
+    this.reconciliations =
         new ReconciliationLoop(
             context, engine.connections().forSharedPolls(), this::mayClaim, stop.token());
     this.completions =
@@ -103,7 +103,7 @@ final class DefaultWorker implements Worker {
                 () -> claimer.hasSchedules() && mayClaim() && !isDraining(),
                 this::wake),
             () -> {});
-    this.polling =
+    this.pollBackoff =
         new Backoff(config.minPollInterval(), config.maxPollInterval(), new SplittableRandom());
   }
 
@@ -112,7 +112,7 @@ final class DefaultWorker implements Worker {
     DefaultWorker worker = new DefaultWorker(context);
     worker.heartbeat.loop().start();
     worker.loop.start();
-    worker.reconciling.start();
+    worker.reconciliations.start();
     worker.completions.start();
     worker.schedules.start();
     return worker;
@@ -142,42 +142,45 @@ final class DefaultWorker implements Worker {
       followsNotification = true;
       resetPollInterval();
     }
-    Found found = claimer.claim(Integer.MAX_VALUE);
+    ClaimStatus status = claimer.claim(Integer.MAX_VALUE);
     hasPolled = true;
-    trackLoad(found);
-    if (found == Found.NOTHING) {
+    trackLoad(status);
+    if (status == ClaimStatus.NOTHING) {
       idleAt = System.nanoTime();
       isIdle = true;
       followsNotification = false;
-      long pause = Math.min(polling.next(), claimer.nanosUntilNextDue());
-      if (pause > BUSY_NANOS) {
+      long delay = Math.min(pollBackoff.next(), claimer.nanosUntilNextDue());
+      if (delay > BUSY_NANOS) {
         engine.connections().releaseBorrowed();
       }
-      return context.attempts().hasPrefetched() ? Math.min(pause, Claimer.SLOT_WAIT_NANOS) : pause;
+      return context.attempts().hasPrefetched() ? Math.min(delay, Claimer.SLOT_WAIT_NANOS) : delay;
     }
     isIdle = false;
     resetPollInterval();
-    if (found == Found.NO_CAPACITY) {
+    if (status == ClaimStatus.NO_CAPACITY) {
       claimer.awaitCapacity();
     }
     return 0;
   }
 
-  /** While notifications announce the jobs, frequent polls would only race the notified workers. */
+  /**
+   * Keeps the backoff while notifications are in use, because frequent polls would only compete
+   * with the notified workers.
+   */
   private void resetPollInterval() {
     if (!followsNotification || !heartbeat.requestsNotifications()) {
-      polling.reset();
+      pollBackoff.reset();
     }
   }
 
-  private void trackLoad(Found found) {
-    if (found == Found.WORK) {
+  private void trackLoad(ClaimStatus status) {
+    if (status == ClaimStatus.WORK) {
       claimedAt = System.nanoTime();
-      streak = Math.min(LOAD_STREAK, streak + 1);
-    } else if (found == Found.NOTHING || System.nanoTime() - claimedAt > BUSY_NANOS) {
-      streak = 0;
+      consecutiveClaims = Math.min(LOAD_THRESHOLD, consecutiveClaims + 1);
+    } else if (status == ClaimStatus.NOTHING || System.nanoTime() - claimedAt > BUSY_NANOS) {
+      consecutiveClaims = 0;
     }
-    engine.connections().setUnderLoad(streak == LOAD_STREAK);
+    engine.connections().setUnderLoad(consecutiveClaims == LOAD_THRESHOLD);
   }
 
   /** The worker claims nothing while a connection is missing or a loop is failing or blocked. */
@@ -186,7 +189,7 @@ final class DefaultWorker implements Worker {
         && !heartbeat.drainRequested()
         && heartbeat.loop().isHealthy()
         && engine.isHealthy()
-        && longWait().isEmpty();
+        && blockedLoop().isEmpty();
   }
 
   private boolean isWaitingForJobs() {
@@ -211,7 +214,7 @@ final class DefaultWorker implements Worker {
         state,
         issue.map(HealthIssue::problem),
         issue.map(HealthIssue::detail),
-        engine.attempts(attempt -> true).size() + reconciling.open().count(),
+        engine.attempts(attempt -> true).size() + reconciliations.open().count(),
         context.attempts().slots(),
         context.attempts().stuck().size());
   }
@@ -225,11 +228,11 @@ final class DefaultWorker implements Worker {
         .findFirst()
         .map(dead -> stalled("the thread " + dead.name() + " terminated unexpectedly"))
         .or(() -> issues().findFirst().map(DefaultWorker::outage))
-        .or(this::longWait)
+        .or(this::blockedLoop)
         .or(
             () ->
                 stuckCalls()
-                    .filter(any -> context.attempts().areAllStuck(stalledNanos()))
+                    .filter(any -> context.attempts().areAllStuck(stallThresholdNanos()))
                     .map(issue -> new Outage(State.STALLED, issue)));
   }
 
@@ -237,21 +240,23 @@ final class DefaultWorker implements Worker {
    * Detects a loop that is blocked on a lock, the server, a pool or a {@link
    * dev.handofffence.WorkListener}, well before the stall threshold.
    */
-  private Optional<Outage> longWait() {
+  private Optional<Outage> blockedLoop() {
     return loops()
-        .filter(each -> each.nanosInIteration() > Math.min(LONG_WAIT_NANOS, stalledNanos()))
+        .filter(
+            each ->
+                each.nanosInIteration() > Math.min(BLOCKED_THRESHOLD_NANOS, stallThresholdNanos()))
         .max(Comparator.comparingLong(Loop::nanosInIteration))
         .map(
             slow -> {
               String detail =
                   "the thread " + slow.name() + " is blocked on the database or a listener";
-              return slow.nanosInIteration() > stalledNanos()
+              return slow.nanosInIteration() > stallThresholdNanos()
                   ? stalled(detail)
                   : outage(new HealthIssue(Problem.STORE_BUSY, detail));
             });
   }
 
-  private long stalledNanos() {
+  private long stallThresholdNanos() {
     return config.stallThreshold().toNanos();
   }
 
@@ -279,7 +284,7 @@ final class DefaultWorker implements Worker {
   private Optional<HealthIssue> nonBlockingIssue() {
     return stuckCalls()
         .or(() -> context.activeReconciliations().issue())
-        .or(() -> Optional.ofNullable(reconciling.loop().issue()))
+        .or(() -> Optional.ofNullable(reconciliations.loop().issue()))
         .or(() -> completions.issue())
         .or(() -> Optional.ofNullable(schedules.issue()))
         .or(this::failover);
@@ -304,7 +309,7 @@ final class DefaultWorker implements Worker {
   }
 
   private boolean hasStopped() {
-    return ended.getCount() == 0;
+    return terminated.getCount() == 0;
   }
 
   private synchronized boolean isDraining() {
@@ -314,20 +319,20 @@ final class DefaultWorker implements Worker {
   @Override
   public boolean drain(Duration timeout) {
     startDraining();
-    return awaitEnd(timeout);
+    return awaitTermination(timeout);
   }
 
   /** Cancels all running calls and waits for them. */
   private void stopNow(Duration timeout) {
     synchronized (this) {
-      long at = System.nanoTime() + timeout.toNanos();
-      stopDeadline = at - stopDeadline < 0 ? at : stopDeadline;
+      long deadline = System.nanoTime() + timeout.toNanos();
+      stopDeadline = deadline - stopDeadline < 0 ? deadline : stopDeadline;
     }
     startDraining();
     engine.cancelAll();
     completions.abortAll();
     context.signals().execute(stop::cancel);
-    awaitEnd(timeout.plus(GRACE).plus(GRACE));
+    awaitTermination(timeout.plus(JOIN_TIMEOUT).plus(JOIN_TIMEOUT));
   }
 
   @Override
@@ -337,8 +342,8 @@ final class DefaultWorker implements Worker {
     }
   }
 
-  private boolean awaitEnd(Duration timeout) {
-    return Threads.await(ended, timeout) && !timedOut;
+  private boolean awaitTermination(Duration timeout) {
+    return Threads.await(terminated, timeout) && !timedOut;
   }
 
   private synchronized void startDraining() {
@@ -352,7 +357,7 @@ final class DefaultWorker implements Worker {
   private void stopClaiming() {
     engine.stats().drain();
     loop.stop();
-    reconciling.loop().stop();
+    reconciliations.loop().stop();
     completions.loop().stop();
     schedules.stop();
   }
@@ -368,7 +373,7 @@ final class DefaultWorker implements Worker {
       context.attempts().releasePrefetched(engine);
       isDone =
           engine.stats().open().awaitNone(RECHECK_NANOS)
-              && reconciling.open().count() == 0
+              && reconciliations.open().count() == 0
               && completions.loop().join(Duration.ofNanos(RECHECK_NANOS))
               && completions.awaitIdle();
     }
@@ -377,14 +382,14 @@ final class DefaultWorker implements Worker {
       LOG.warn(
           "{} attempts and {} reconcilers did not finish before stopTimeout; their jobs are left to recovery",
           engine.attempts(attempt -> true).size(),
-          reconciling.open().count());
+          reconciliations.open().count());
     }
     heartbeat.loop().stop();
-    schedules.join(GRACE);
-    engine.stop(GRACE);
-    loop.join(GRACE);
-    heartbeat.loop().join(GRACE);
+    schedules.join(JOIN_TIMEOUT);
+    engine.stop(JOIN_TIMEOUT);
+    loop.join(JOIN_TIMEOUT);
+    heartbeat.loop().join(JOIN_TIMEOUT);
 
-    ended.countDown();
+    terminated.countDown();
   }
 }

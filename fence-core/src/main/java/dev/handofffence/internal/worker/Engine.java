@@ -139,14 +139,14 @@ final class Engine {
    *
    * @return false if an earlier attempt of the job is unfinished in this worker
    */
-  boolean hold(Attempt attempt) {
+  boolean track(Attempt attempt) {
     stats.recordClaim();
-    boolean isOnly = context.attempts().add(attempt);
-    renewer.hold(attempt);
+    boolean added = context.attempts().add(attempt);
+    renewer.track(attempt);
     if (canceled) {
       attempt.cancel(); // no application callback is registered yet
     }
-    return isOnly;
+    return added;
   }
 
   void invoke(Attempt attempt) {
@@ -225,8 +225,8 @@ final class Engine {
 
   /** Stops the loops and waits for them. Each loop closes its own connection. */
   void stop(Duration timeout) {
-    long until = System.nanoTime() + timeout.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     loops().forEach(Loop::stop);
-    loops().forEach(loop -> loop.join(Duration.ofNanos(until - System.nanoTime())));
+    loops().forEach(loop -> loop.join(Duration.ofNanos(deadline - System.nanoTime())));
   }
 }

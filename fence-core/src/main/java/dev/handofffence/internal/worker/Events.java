@@ -44,7 +44,7 @@ final class Events {
     publish(listener::onAttemptStarted, attempt, WorkState.LEASED, null, waited);
   }
 
-  void decided(Attempt attempt, String code, long elapsedNanos) {
+  void handoffDecided(Attempt attempt, String code, long elapsedNanos) {
     publish(listener::onHandoff, attempt, WorkState.LEASED, code, elapsedNanos);
   }
 
@@ -83,12 +83,12 @@ final class Events {
   }
 
   private static void publish(
-      Consumer<WorkListener.Event> event,
+      Consumer<WorkListener.Event> callback,
       Attempt attempt,
       @Nullable WorkState state,
       @Nullable String code,
       long elapsedNanos) {
-    event.accept(
+    callback.accept(
         new AttemptEvent(
             attempt.contractRow().name(),
             attempt.claim().scope(),

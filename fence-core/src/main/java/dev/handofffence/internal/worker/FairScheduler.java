@@ -32,17 +32,17 @@ final class FairScheduler {
   private static final int MAX_PARTITIONS = 8;
 
   /** An enqueue can commit behind the cursor, so claims periodically rewind by this much. */
-  private static final long STEP_BACK_MICROS = TimeUnit.SECONDS.toMicros(1);
+  private static final long REWIND_MICROS = TimeUnit.SECONDS.toMicros(1);
 
-  private static final long STEP_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long REWIND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** A released job keeps its due time, so claims rescan the partition at this interval. */
-  private static final long RESTART_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RESCAN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Rescans use at most about 1/100 of the time. */
   private static final int RESCAN_COST_FACTOR = 100;
 
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
   private final Map<Key, Backlog> backlogs = new HashMap<>();
   private final ArrayDeque<Backlog> order = new ArrayDeque<>();
   private final List<Backlog> selected = new ArrayList<>(MAX_PARTITIONS);
@@ -50,12 +50,12 @@ final class FairScheduler {
   /** Recently emptied partitions, newest first. New jobs are most likely to arrive there. */
   private final ArrayDeque<Position> recentlyEmptied = new ArrayDeque<>(MAX_PARTITIONS + 1);
 
-  private long restartPause = RESTART_NANOS;
-  private boolean restarts;
+  private long rescanIntervalNanos = RESCAN_INTERVAL_NANOS;
+  private boolean isRescan;
   private Predicate<Partition> isWaiting = partition -> false;
 
-  FairScheduler(LongSupplier nanos) {
-    this.nanos = nanos;
+  FairScheduler(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
   }
 
   private record Key(long contractKey, long scopeKey) {}
@@ -83,14 +83,14 @@ final class FairScheduler {
   private static final class Position {
 
     final Partition partition;
-    long reached = PartitionCursor.FIRST;
-    long restartedAt;
-    long steppedBackAt;
+    long lastDueAt = PartitionCursor.FIRST;
+    long rescannedAt;
+    long rewoundAt;
 
     Position(Partition partition, long now) {
       this.partition = partition;
-      this.restartedAt = now;
-      this.steppedBackAt = now;
+      this.rescannedAt = now;
+      this.rewoundAt = now;
     }
   }
 
@@ -119,7 +119,7 @@ final class FairScheduler {
     for (Partition partition : found) {
       Backlog backlog = backlog(partition, added);
       backlog.partitions.computeIfAbsent(
-          partition.rank(), rank -> new Position(partition, nanos.getAsLong()));
+          partition.rank(), rank -> new Position(partition, nanoClock.getAsLong()));
     }
     added.sort(Comparator.comparingInt(backlog -> backlog.first().partition.rank()));
     Collections.reverse(added);
@@ -155,30 +155,31 @@ final class FairScheduler {
    */
   List<PartitionCursor> next(LongPredicate isCompatible) {
     selected.clear();
-    restarts = false;
+    isRescan = false;
     List<PartitionCursor> partitions = new ArrayList<>(MAX_PARTITIONS);
     claimable()
         .takeWhile(backlog -> isCompatible.test(backlog.key.contractKey))
         .limit(MAX_PARTITIONS)
         .forEach(selected::add);
     for (Backlog backlog : selected) {
-      backlog.start = start(backlog.first());
+      backlog.start = startPosition(backlog.first());
       partitions.add(new PartitionCursor(backlog.first().partition, backlog.start));
     }
     return partitions;
   }
 
-  private long start(Position position) {
-    long now = nanos.getAsLong();
-    if (position.reached == PartitionCursor.FIRST || now - position.restartedAt >= restartPause) {
-      position.restartedAt = now;
-      restarts = true;
+  private long startPosition(Position position) {
+    long now = nanoClock.getAsLong();
+    if (position.lastDueAt == PartitionCursor.FIRST
+        || now - position.rescannedAt >= rescanIntervalNanos) {
+      position.rescannedAt = now;
+      isRescan = true;
       return PartitionCursor.FIRST;
-    } else if (now - position.steppedBackAt >= STEP_BACK_NANOS) {
-      position.steppedBackAt = now;
-      return position.reached - STEP_BACK_MICROS;
+    } else if (now - position.rewoundAt >= REWIND_INTERVAL_NANOS) {
+      position.rewoundAt = now;
+      return position.lastDueAt - REWIND_MICROS;
     }
-    return position.reached;
+    return position.lastDueAt;
   }
 
   /**
@@ -192,18 +193,18 @@ final class FairScheduler {
    */
   void recordClaims(List<ClaimedWork> claimed, int slots, int maxPerPartition, long elapsedNanos) {
     moveCursors(claimed, elapsedNanos);
-    boolean ranOut = claimed.size() >= slots;
-    int reached = selected.size();
-    while (ranOut && reached > 0 && selected.get(reached - 1).claimedCount == 0) {
-      reached--;
+    boolean slotsExhausted = claimed.size() >= slots;
+    int visited = selected.size();
+    while (slotsExhausted && visited > 0 && selected.get(visited - 1).claimedCount == 0) {
+      visited--;
     }
-    int left = slots;
-    for (Backlog backlog : selected.subList(0, reached)) {
+    int remaining = slots;
+    for (Backlog backlog : selected.subList(0, visited)) {
 
-      if (backlog.claimedCount < Math.min(maxPerPartition, left)) {
+      if (backlog.claimedCount < Math.min(maxPerPartition, remaining)) {
         markEmpty(backlog.partitions.pollFirstEntry().getValue());
       }
-      left -= backlog.claimedCount;
+      remaining -= backlog.claimedCount;
       endTurn(backlog);
     }
   }
@@ -219,7 +220,7 @@ final class FairScheduler {
       Backlog backlog = selected.get(i);
       int quota = batch.allotments().get(i).quota();
       if (quota == 0) {
-        backlog.first().reached = backlog.start; // nothing was scanned, so a rewind is still due
+        backlog.first().lastDueAt = backlog.start; // nothing was scanned, so a rewind is still due
       } else {
         served.add(backlog);
       }
@@ -232,9 +233,9 @@ final class FairScheduler {
   }
 
   private void moveCursors(List<ClaimedWork> claimed, long elapsedNanos) {
-    claimed.forEach(this::count);
-    if (restarts) {
-      restartPause = Math.max(RESTART_NANOS, RESCAN_COST_FACTOR * elapsedNanos);
+    claimed.forEach(this::recordClaim);
+    if (isRescan) {
+      rescanIntervalNanos = Math.max(RESCAN_INTERVAL_NANOS, RESCAN_COST_FACTOR * elapsedNanos);
     }
   }
 
@@ -255,12 +256,12 @@ final class FairScheduler {
     }
   }
 
-  private void count(ClaimedWork work) {
+  private void recordClaim(ClaimedWork work) {
     for (Backlog backlog : selected) {
       Position position = backlog.first();
       if (position.partition.equals(work.partition())) {
         backlog.claimedCount++;
-        position.reached = Math.max(position.reached, work.dueAt());
+        position.lastDueAt = Math.max(position.lastDueAt, work.dueAt());
       }
     }
   }

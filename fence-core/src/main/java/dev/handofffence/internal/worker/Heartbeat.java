@@ -42,14 +42,15 @@ final class Heartbeat {
 
   private final StoreIdentity store;
   private final StoreConnection connection;
-  private final WorkerSql.Identity self;
+  private final WorkerSql.Identity identity;
   private final WorkerConfig config;
   private final Rollups rollups;
   private final ServerMonitor server;
   private final BooleanSupplier isWaitingForJobs;
   private final Runnable onWake;
-  private final NotificationLimit limit = new NotificationLimit(System::nanoTime);
-  private final Loop loop = new Loop("heartbeat", "Sending a heartbeat", this::iterate, this::end);
+  private final NotificationLimit notificationLimit = new NotificationLimit(System::nanoTime);
+  private final Loop loop =
+      new Loop("heartbeat", "Sending a heartbeat", this::iterate, this::deregister);
 
   private volatile boolean registered;
   private volatile boolean drainRequested;
@@ -81,7 +82,7 @@ final class Heartbeat {
       Runnable onWake) {
     this.store = config.store();
     this.connection = connection;
-    this.self =
+    this.identity =
         new WorkerSql.Identity(
             config.workerId(),
             config.name(),
@@ -114,7 +115,9 @@ final class Heartbeat {
 
   private long iterate() throws SQLException {
     boolean notify =
-        config.useNotifications() && isWaitingForJobs.getAsBoolean() && !limit.isExceeded();
+        config.useNotifications()
+            && isWaitingForJobs.getAsBoolean()
+            && !notificationLimit.isExceeded();
     if (!connection.isOpen()) {
       notificationsRequested = false; // a new session may have missed notifications
       nextHeartbeatAt = System.nanoTime();
@@ -127,8 +130,9 @@ final class Heartbeat {
       return Math.min(LISTEN_TIMEOUT.toNanos(), nextHeartbeatAt - System.nanoTime());
     }
     List<String> received = connection.inOneRoundTrip(c -> WakeSql.await(c, LISTEN_TIMEOUT));
-    limit.received(received.size());
-    if (received.contains(WakeSql.ALL_WORKERS) || received.contains(self.workerId().toString())) {
+    notificationLimit.received(received.size());
+    if (received.contains(WakeSql.ALL_WORKERS)
+        || received.contains(identity.workerId().toString())) {
       onWake.run();
     }
     return 0;
@@ -143,7 +147,7 @@ final class Heartbeat {
                     c,
                     server,
                     store,
-                    self,
+                    identity,
                     notify,
                     notificationsRequested,
                     config.useNotifications()));
@@ -152,7 +156,7 @@ final class Heartbeat {
 
     nextHeartbeatAt = System.nanoTime() + config.heartbeatInterval().toNanos(); // only on success
     boolean wasRequested =
-        notificationsRequested && System.nanoTime() - lastHeartbeatAt < self.ttl().toNanos();
+        notificationsRequested && System.nanoTime() - lastHeartbeatAt < identity.ttl().toNanos();
     boolean changed =
         !registered
             || drainRequested != result.drainRequested()
@@ -208,13 +212,13 @@ final class Heartbeat {
     }
   }
 
-  private void end() {
+  private void deregister() {
     try {
       if (connection.isOpen()) {
         connection.inOneRoundTrip(
             DEREGISTER_TIMEOUT,
             c -> {
-              WorkerSql.deregister(c, store, self);
+              WorkerSql.deregister(c, store, identity);
               return true;
             });
         rollups.flush(connection);

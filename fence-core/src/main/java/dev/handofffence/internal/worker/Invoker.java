@@ -83,7 +83,7 @@ final class Invoker {
       return;
     }
     attempt.engine().stats().invoked();
-    attempt.called();
+    attempt.markCalled();
     long startedAt = System.nanoTime();
     events.started(attempt);
     try {
@@ -91,11 +91,11 @@ final class Invoker {
       applyExit(attempt, contract.definition(), ExitCheck.verify(attempt, call.invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      threw(attempt, call.invocation, "executor_interrupted", e);
+      applyException(attempt, call.invocation, "executor_interrupted", e);
     } catch (Throwable e) { // including Errors: the effect may have happened
-      threw(attempt, call.invocation, "executor_exception", e);
+      applyException(attempt, call.invocation, "executor_exception", e);
     } finally {
-      attempt.sent(call.invocation.mayHaveSent(attempt.contractRow().providerSafety()));
+      attempt.setSent(call.invocation.mayHaveSent(attempt.contractRow().providerSafety()));
       events.exited(attempt, System.nanoTime() - startedAt);
     }
   }
@@ -242,7 +242,7 @@ final class Invoker {
     }
   }
 
-  private static void threw(
+  private static void applyException(
       Attempt attempt, Invocation invocation, String code, Throwable failure) {
     if (invocation.observed() instanceof WorkExit.Pending<?> pending) {
       attempt.setPending(pending);

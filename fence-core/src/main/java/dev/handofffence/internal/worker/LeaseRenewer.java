@@ -28,9 +28,9 @@ final class LeaseRenewer {
   private final Engine engine;
   private final Leases leases;
 
-  private final Loop renewal = new Loop("leases", "Renewing leases", this::renew, () -> {});
-  private final Loop watching =
-      new Loop("lease-expiry", "Checking lease expiry", this::watch, () -> {});
+  private final Loop renewalLoop = new Loop("leases", "Renewing leases", this::renew, () -> {});
+  private final Loop expiryLoop =
+      new Loop("lease-expiry", "Checking lease expiry", this::checkExpiry, () -> {});
 
   LeaseRenewer(Engine engine, Leases leases) {
     this.engine = engine;
@@ -38,21 +38,21 @@ final class LeaseRenewer {
   }
 
   List<Loop> loops() {
-    return List.of(renewal, watching);
+    return List.of(renewalLoop, expiryLoop);
   }
 
   /** Schedules renewal and expiry for a new attempt. */
-  void hold(Attempt attempt) {
-    renewal.wakeBy(attempt.renewAt());
-    watching.wakeBy(attempt.leaseEndsAt());
+  void track(Attempt attempt) {
+    renewalLoop.wakeBy(attempt.renewAt());
+    expiryLoop.wakeBy(attempt.leaseEndsAt());
   }
 
   private long renew() throws SQLException {
 
     long now = System.nanoTime();
-    List<Attempt> held = engine.attempts(attempt -> attempt.hasLease(now));
+    List<Attempt> leased = engine.attempts(attempt -> attempt.hasLease(now));
     List<Attempt> due =
-        held.stream()
+        leased.stream()
             .filter(attempt -> attempt.renewAt() - now <= 0)
             .filter(attempt -> !(attempt.isStartOverdue(now) && withdraw(attempt)))
             .toList();
@@ -60,7 +60,7 @@ final class LeaseRenewer {
       renew(due);
       return 0;
     }
-    return held.stream()
+    return leased.stream()
         .mapToLong(attempt -> Math.max(attempt.renewAt() - now, batchWindowNanos(attempt)))
         .reduce(IDLE_NANOS, Math::min);
   }
@@ -91,7 +91,7 @@ final class LeaseRenewer {
     }
   }
 
-  private long watch() {
+  private long checkExpiry() {
     long now = System.nanoTime();
     engine
         .attempts(attempt -> !attempt.hasLease(now) && !attempt.timeout().isCancelled())

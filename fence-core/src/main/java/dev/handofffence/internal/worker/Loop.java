@@ -31,15 +31,15 @@ final class Loop {
   private final String name;
   private final Task task;
   private final Runnable cleanup;
-  private final OutageLog outage;
+  private final OutageLog outageLog;
   private final WakeSignal wakeSignal = new WakeSignal();
-  private final Backoff failing =
+  private final Backoff failureBackoff =
       new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1), new SplittableRandom());
 
   private volatile @Nullable Thread thread;
   private volatile @Nullable HealthIssue issue;
   private volatile boolean stopped;
-  private volatile boolean pausing = true;
+  private volatile boolean sleeping = true;
   private volatile long iterationStartedAt;
   private volatile long nextRunAt;
 
@@ -54,14 +54,14 @@ final class Loop {
    * Creates a loop without starting it.
    *
    * @param name the suffix of the thread name
-   * @param subject the operation to name in log messages, such as "Renewing leases"
+   * @param operation the operation to name in log messages, such as "Renewing leases"
    * @param cleanup runs on the loop's thread before it exits
    */
-  Loop(String name, String subject, Task task, Runnable cleanup) {
+  Loop(String name, String operation, Task task, Runnable cleanup) {
     this.name = name;
     this.task = task;
     this.cleanup = cleanup;
-    this.outage = new OutageLog(LOG, subject);
+    this.outageLog = new OutageLog(LOG, operation);
     this.nextRunAt = System.nanoTime() + FAR_FUTURE_NANOS;
   }
 
@@ -118,7 +118,7 @@ final class Loop {
 
   /** Returns the duration of the current iteration, or zero between iterations. */
   long nanosInIteration() {
-    return pausing ? 0 : System.nanoTime() - iterationStartedAt;
+    return sleeping ? 0 : System.nanoTime() - iterationStartedAt;
   }
 
   String name() {
@@ -126,13 +126,13 @@ final class Loop {
   }
 
   private void run() {
-    pausing = false;
+    sleeping = false;
     try {
       while (!stopped) {
-        pause(iterate());
+        sleep(iterate());
       }
     } finally {
-      pausing = true; // a stopped loop must not appear stalled
+      sleeping = true; // a stopped loop must not appear stalled
       if (stopped) {
         issue = null;
       } else {
@@ -143,37 +143,37 @@ final class Loop {
     }
   }
 
-  private void pause(long nanos) {
+  private void sleep(long nanos) {
     nextRunAt = System.nanoTime() + nanos;
-    pausing = true;
+    sleeping = true;
     wakeSignal.await(nanos);
     iterationStartedAt = System.nanoTime();
     nextRunAt = iterationStartedAt + FAR_FUTURE_NANOS;
-    pausing = false;
+    sleeping = false;
   }
 
   private long iterate() {
     try {
-      long pause = task.run();
+      long delay = task.run();
       if (issue != null) {
         issue = null;
-        failing.reset();
-        outage.succeeded();
+        failureBackoff.reset();
+        outageLog.succeeded();
       }
-      return pause;
+      return delay;
     } catch (Throwable e) {
-      return failed(e);
+      return handleFailure(e);
     }
   }
 
   /** Describing the failure can itself run out of memory, which the loop must survive. */
-  private long failed(Throwable failure) {
+  private long handleFailure(Throwable failure) {
     try {
-      HealthIssue detail = HealthIssue.of(failure);
-      issue = detail;
-      outage.failed(detail.text());
-      return failing.next();
-    } catch (Throwable again) {
+      HealthIssue newIssue = HealthIssue.of(failure);
+      issue = newIssue;
+      outageLog.failed(newIssue.text());
+      return failureBackoff.next();
+    } catch (Throwable reportingFailure) {
       issue = UNKNOWN_FAILURE;
       return OUT_OF_MEMORY_DELAY_NANOS;
     }

@@ -9,34 +9,34 @@ import java.util.function.LongSupplier;
  */
 final class NotificationLimit {
 
-  private static final int MAX = 10;
+  private static final int MAX_PER_WINDOW = 10;
   private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
   private long windowEndsAt;
-  private long pausesUntil;
+  private long pausedUntil;
   private int received;
 
-  NotificationLimit(LongSupplier nanos) {
-    this.nanos = nanos;
-    this.windowEndsAt = nanos.getAsLong();
-    this.pausesUntil = windowEndsAt;
+  NotificationLimit(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.windowEndsAt = nanoClock.getAsLong();
+    this.pausedUntil = windowEndsAt;
   }
 
   synchronized void received(int notifications) {
-    long now = nanos.getAsLong();
+    long now = nanoClock.getAsLong();
     if (windowEndsAt - now <= 0) {
       windowEndsAt = now + WINDOW_NANOS;
       received = 0;
     }
     received += notifications;
-    if (received > MAX) {
-      pausesUntil = now + PAUSE_NANOS;
+    if (received > MAX_PER_WINDOW) {
+      pausedUntil = now + PAUSE_NANOS;
     }
   }
 
   synchronized boolean isExceeded() {
-    return pausesUntil - nanos.getAsLong() > 0;
+    return pausedUntil - nanoClock.getAsLong() > 0;
   }
 }

@@ -29,9 +29,9 @@ final class OpenCount {
 
   /** Waits uninterruptibly until the count is zero. Returns false on timeout. */
   synchronized boolean awaitNone(long nanos) {
-    long until = System.nanoTime() + nanos;
-    while (open > 0 && until - System.nanoTime() > 0) {
-      Threads.awaitUninterruptibly(this, until - System.nanoTime());
+    long deadline = System.nanoTime() + nanos;
+    while (open > 0 && deadline - System.nanoTime() > 0) {
+      Threads.awaitUninterruptibly(this, deadline - System.nanoTime());
     }
     return open == 0;
   }

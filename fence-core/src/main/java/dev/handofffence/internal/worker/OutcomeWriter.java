@@ -49,7 +49,7 @@ final class OutcomeWriter {
   private static final Duration FLUSH_DELAY = Duration.ofNanos(100_000);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final int BATCH = 200;
+  private static final int MAX_BATCH_SIZE = 200;
 
   /** A transaction that an executor left open must not block other outcomes. */
   private static final Duration LOCK_TIMEOUT = Duration.ofMillis(50);
@@ -63,7 +63,7 @@ final class OutcomeWriter {
   private final Leases leases;
   private final StoreConnection connection;
   private final boolean retainsDuringOutage;
-  private final Loop loop = new Loop("outcomes", "Recording outcomes", this::iterate, this::end);
+  private final Loop loop = new Loop("outcomes", "Recording outcomes", this::iterate, this::close);
   private final Queue<Attempt> incoming = new ConcurrentLinkedQueue<>();
 
   private volatile boolean closed;
@@ -134,11 +134,11 @@ final class OutcomeWriter {
       connection.open();
       fillBuffer(System.nanoTime());
       boolean isDue = !buffer.isEmpty() && sendAt - System.nanoTime() <= 0;
-      if (isDue || buffer.size() >= BATCH) {
+      if (isDue || buffer.size() >= MAX_BATCH_SIZE) {
         Threads.pause(FLUSH_DELAY);
         fillBuffer(System.nanoTime());
         flushedAt = System.nanoTime();
-        sendBatch(buffer.subList(0, Math.min(BATCH, buffer.size())));
+        sendBatch(buffer.subList(0, Math.min(MAX_BATCH_SIZE, buffer.size())));
       }
       sendRetries();
       connection.open(); // a rejected outcome may have closed the connection
@@ -230,7 +230,9 @@ final class OutcomeWriter {
         OutcomeRecorder.finish(
             leases, runtime, attempt.outcome(), attempt.work().providerKey(), LOCK_TIMEOUT);
     if (next
-        == NextState.LATE) { // evidence is accepted after a rotation, which must still stop the run
+        == NextState
+            .LATE) { // A late outcome is recorded even after an epoch rotation, so check the epoch
+      // here.
       StoreCheck.problem(StoreSql.store(RoundTrip.query(runtime, StoreSql.READ)), leases.store())
           .ifPresent(attempt.engine().stats()::stopped);
     }
@@ -238,9 +240,9 @@ final class OutcomeWriter {
   }
 
   private void scheduleRetry(Retry retry, boolean wasRejected) {
-    long pause = INITIAL_BACKOFF_NANOS << Math.min(retry.count, MAX_DOUBLINGS);
+    long delay = INITIAL_BACKOFF_NANOS << Math.min(retry.count, MAX_DOUBLINGS);
     retries.remove(retry);
-    retries.add(new Retry(retry.attempt, retry.count + 1, System.nanoTime() + pause, wasRejected));
+    retries.add(new Retry(retry.attempt, retry.count + 1, System.nanoTime() + delay, wasRejected));
   }
 
   private void onRejected(Retry retry, Throwable failure) {
@@ -281,7 +283,7 @@ final class OutcomeWriter {
   }
 
   /** Outcomes that arrive after shutdown are dropped. */
-  private void end() {
+  private void close() {
     closed = true;
     connection.close();
     dropQueued();

@@ -40,21 +40,21 @@ final class PoolSize {
    */
   static void check(WorkerConfig config) {
     OptionalInt size = of(config.runtimeDataSource());
-    int kept = HELD_UNDER_LOAD;
-    int wanted = kept + config.concurrency();
-    if (size.isPresent() && size.getAsInt() <= kept) {
+    int held = HELD_UNDER_LOAD;
+    int recommended = held + config.concurrency();
+    if (size.isPresent() && size.getAsInt() <= held) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
           "the maximum pool size is %d, but a worker holds up to %d connections; increase it to %d"
-              .formatted(size.getAsInt(), kept, wanted));
-    } else if (size.isPresent() && size.getAsInt() < wanted) {
+              .formatted(size.getAsInt(), held, recommended));
+    } else if (size.isPresent() && size.getAsInt() < recommended) {
       LOG.warn(
           "The maximum pool size is {}. This worker holds up to {} connections, and each of its {}"
               + " executors needs one for its handoff. Increase the pool size to {} or lower the concurrency.",
           size.getAsInt(),
-          kept,
+          held,
           config.concurrency(),
-          wanted);
+          recommended);
     }
   }
 
@@ -74,9 +74,9 @@ final class PoolSize {
    * Limits the default concurrency to a third of the pool, which leaves the application a reserve
    * even if all handoffs and callbacks block.
    */
-  static int fitting(DataSource runtime, int wanted) {
+  static int limitConcurrency(DataSource runtime, int concurrency) {
     OptionalInt size = of(runtime);
-    return size.isEmpty() ? wanted : Math.max(1, Math.min(wanted, size.getAsInt() / 3));
+    return size.isEmpty() ? concurrency : Math.max(1, Math.min(concurrency, size.getAsInt() / 3));
   }
 
   /** Returns the maximum pool size, or empty if it is unknown or unlimited. */

@@ -64,7 +64,7 @@ final class ReconcilerCall {
 
   private void reconcile(CancellationToken cancellation) {
     try {
-      decide(contract, cancellation);
+      callAndRecord(contract, cancellation);
     } catch (InterruptedException e) {
       reporter.failed(e);
       Thread.currentThread().interrupt();
@@ -73,7 +73,7 @@ final class ReconcilerCall {
     }
   }
 
-  private <P, R> void decide(Registration<P, R> registration, CancellationToken cancellation)
+  private <P, R> void callAndRecord(Registration<P, R> registration, CancellationToken cancellation)
       throws Exception {
     Evidence<R> evidence = callReconciler(registration, cancellation);
     if (evidence == null || evidence.isUnknown()) {
@@ -85,7 +85,7 @@ final class ReconcilerCall {
     if (refused.isEmpty()) {
       stats.recordReconciled();
     } else {
-      failed(refused.iterator().next().code());
+      logRefusal(refused.iterator().next().code());
     }
   }
 
@@ -100,7 +100,7 @@ final class ReconcilerCall {
     try (CancellationSource timeout = CancellationSource.linkedTo(cancellation)) {
       CancellationToken token = timeout.cancelAfter(definition.leaseDuration()).token();
       Thread caller = Thread.currentThread();
-      CancellationToken.Registration watch =
+      CancellationToken.Registration timeoutListener =
           token.onCancel(
               () -> {
                 if (!cancellation.isCancelled()) {
@@ -108,7 +108,7 @@ final class ReconcilerCall {
                   context.signals().execute(() -> reporter.failed(error));
                 }
               });
-      try (watch) {
+      try (timeoutListener) {
         return reconciler.reconcile(job, token);
       }
     }
@@ -132,7 +132,7 @@ final class ReconcilerCall {
         work.reference());
   }
 
-  private void failed(String reason) {
+  private void logRefusal(String reason) {
     LOG.warn("Job {} stays suspended because reconciliation failed: {}", work.workId(), reason);
   }
 }

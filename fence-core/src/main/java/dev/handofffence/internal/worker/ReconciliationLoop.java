@@ -16,16 +16,16 @@ final class ReconciliationLoop {
   private static final int MAX_JOBS = 1_000;
   private static final Duration MAX_TIME = Duration.ofSeconds(10);
 
-  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final WorkerContext context;
   private final StoreConnection dispatcher;
-  private final Reconciliations store;
+  private final Reconciliations reconciliations;
   private final BooleanSupplier mayReconcile;
   private final CancellationToken stop;
   private final RunStats stats = new RunStats();
   private final Loop loop = new Loop("reconciler", "Reconciling jobs", this::iterate, () -> {});
-  private final Backoff polling =
+  private final Backoff pollBackoff =
       new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(15), new SplittableRandom());
 
   ReconciliationLoop(
@@ -35,7 +35,7 @@ final class ReconciliationLoop {
       CancellationToken stop) {
     this.context = context;
     this.dispatcher = dispatcher;
-    this.store = context.reconciliations();
+    this.reconciliations = context.reconciliations();
     this.mayReconcile = mayReconcile;
     this.stop = stop;
   }
@@ -58,14 +58,14 @@ final class ReconciliationLoop {
 
   private long iterate() throws SQLException {
     if (!mayReconcile.getAsBoolean()) {
-      return SECOND;
+      return RECHECK_NANOS;
     }
     int callsBefore = stats.reconcilerCalls();
-    new ReconciliationRun(context, store, stop, mayReconcile, stats)
+    new ReconciliationRun(context, reconciliations, stop, mayReconcile, stats)
         .start(dispatcher, MAX_JOBS, MAX_TIME);
     if (stats.reconcilerCalls() != callsBefore) {
-      polling.reset();
+      pollBackoff.reset();
     }
-    return polling.next();
+    return pollBackoff.next();
   }
 }

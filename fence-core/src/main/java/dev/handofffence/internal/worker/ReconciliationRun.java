@@ -26,18 +26,18 @@ final class ReconciliationRun {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReconciliationRun.class);
 
-  private static final int BATCH = 50;
+  private static final int BATCH_SIZE = 50;
 
   private final WorkerContext context;
-  private final Reconciliations store;
+  private final Reconciliations reconciliations;
   private final CancellationToken cancellation;
   private final BooleanSupplier mayReconcile;
 
   private final ReconciliationWriter writer;
   private final Set<Due> tried = new HashSet<>();
   private final RunStats stats;
-  private long endsAt;
-  private int left;
+  private long deadline;
+  private int remainingJobs;
 
   /**
    * Creates a run without starting it.
@@ -47,12 +47,12 @@ final class ReconciliationRun {
    */
   ReconciliationRun(
       WorkerContext context,
-      Reconciliations store,
+      Reconciliations reconciliations,
       CancellationToken cancellation,
       BooleanSupplier mayReconcile,
       RunStats stats) {
     this.context = context;
-    this.store = store;
+    this.reconciliations = reconciliations;
     this.cancellation = cancellation;
     this.mayReconcile = mayReconcile;
     this.stats = stats;
@@ -62,8 +62,8 @@ final class ReconciliationRun {
 
   /** Submits due jobs. Does not wait for the last reconcilers to return. */
   void start(StoreConnection dispatcher, int maxJobs, Duration maxTime) throws SQLException {
-    left = maxJobs;
-    endsAt = System.nanoTime() + maxTime.toNanos();
+    remainingJobs = maxJobs;
+    deadline = System.nanoTime() + maxTime.toNanos();
     try (StoreConnection runtime = new StoreConnection(context.config().runtimeDataSource())) {
       boolean found = true;
       while (found && shouldContinue()) {
@@ -75,7 +75,7 @@ final class ReconciliationRun {
   /** Processes one batch. Returns whether it contained a job that this run had not tried. */
   private boolean processBatch(StoreConnection dispatcher, StoreConnection runtime)
       throws SQLException {
-    List<Due> found = dispatcher.borrow(c -> store.find(c, BATCH));
+    List<Due> found = dispatcher.borrow(c -> reconciliations.find(c, BATCH_SIZE));
     List<Due> untried = found.stream().filter(due -> !tried.contains(due)).toList();
     int triedBefore = tried.size();
     for (Due due : untried) {
@@ -102,20 +102,22 @@ final class ReconciliationRun {
   }
 
   private void claim(Due due, StoreConnection runtime) throws SQLException {
-    Optional<AmbiguousWork> claimed = runtime.inOneRoundTrip(c -> store.claim(c, due));
+    Optional<AmbiguousWork> claimed = runtime.inOneRoundTrip(c -> reconciliations.claim(c, due));
     if (claimed.isPresent()) {
       submit(due, claimed.get());
     }
   }
 
   private void submit(Due due, AmbiguousWork work) {
-    Registration<?, ?> contract =
+    Registration<?, ?> registration =
         context.config().contracts().find(work.contractName(), work.contractVersion());
-    if (contract != null) {
-      left--;
+    if (registration != null) {
+      remainingJobs--;
       stats.open().begin();
-      context.activeReconciliations().begin(due, contract.definition().leaseDuration().toNanos());
-      execute(work, new ReconcilerCall(context, writer, work, contract, stats));
+      context
+          .activeReconciliations()
+          .begin(due, registration.definition().leaseDuration().toNanos());
+      execute(work, new ReconcilerCall(context, writer, work, registration, stats));
     }
   }
 
@@ -153,8 +155,8 @@ final class ReconciliationRun {
   }
 
   private boolean shouldContinue() {
-    return left > 0
-        && endsAt - System.nanoTime() > 0
+    return remainingJobs > 0
+        && deadline - System.nanoTime() > 0
         && mayReconcile.getAsBoolean()
         && !cancellation.isCancelled();
   }

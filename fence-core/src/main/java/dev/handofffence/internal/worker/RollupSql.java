@@ -34,8 +34,8 @@ final class RollupSql {
   }
 
   /**
-   * The age of the newest attempt is computed before that of the oldest, so that it is never the
-   * larger of the two.
+   * Both ages read the clock. Computing {@code last_age} first keeps it from exceeding {@code
+   * first_age}.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(

@@ -42,7 +42,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             attempt.token(),
             attempt.timeout(),
             attempt::failed,
-            (code, elapsed) -> events.decided(attempt, code, elapsed));
+            (code, elapsed) -> events.handoffDecided(attempt, code, elapsed));
   }
 
   @Override

@@ -8,7 +8,7 @@ import dev.handofffence.internal.jdbc.UnusableStoreException;
 import dev.handofffence.internal.queue.Scheduler;
 import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.thread.Threads;
-import dev.handofffence.internal.worker.Claimer.Found;
+import dev.handofffence.internal.worker.Claimer.ClaimStatus;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -45,16 +45,16 @@ final class SingleRun {
   }
 
   private RunStats runAttempts(int maxJobs, Duration maxTime, CancellationToken cancellation) {
-    FairScheduler last = scheduler.getAndSet(null);
-    FairScheduler own = last == null ? new FairScheduler(System::nanoTime) : last;
+    FairScheduler previous = scheduler.getAndSet(null);
+    FairScheduler current = previous == null ? new FairScheduler(System::nanoTime) : previous;
     Engine engine = new Engine(context, false, partition -> {}, () -> {});
     CancellationToken.Registration registration = cancellation.onCancel(engine::cancelAll);
     try {
-      claimAll(new Claimer(engine, own), engine, maxJobs, maxTime, cancellation);
+      claimAll(new Claimer(engine, current), engine, maxJobs, maxTime, cancellation);
     } catch (SQLException | UnusableStoreException e) {
       engine.stats().stopped(problemOf("runOnce", e));
     } finally {
-      scheduler.set(own);
+      scheduler.set(current);
       engine.stats().open().awaitNone();
       registration.close();
       engine.rollups().flush(engine.connections().main());
@@ -67,23 +67,25 @@ final class SingleRun {
   private static void claimAll(
       Claimer claimer, Engine engine, int maxJobs, Duration maxTime, CancellationToken cancellation)
       throws SQLException {
-    long endsAt = System.nanoTime() + maxTime.toNanos();
+    long deadline = System.nanoTime() + maxTime.toNanos();
     engine.open();
-    if (shouldContinue(engine, cancellation, endsAt) && claimer.findSchedules()) {
-      fireSchedules(engine, () -> shouldContinue(engine, cancellation, endsAt));
+    if (shouldContinue(engine, cancellation, deadline) && claimer.findSchedules()) {
+      fireSchedules(engine, () -> shouldContinue(engine, cancellation, deadline));
     }
-    Found found = Found.WORK;
-    for (int left = maxJobs;
-        left > 0 && found != Found.NOTHING && shouldContinue(engine, cancellation, endsAt);
-        left = maxJobs - engine.stats().claimed()) {
-      found = claimer.claim(left);
-      if (found == Found.NO_CAPACITY) {
+    ClaimStatus status = ClaimStatus.WORK;
+    for (int remaining = maxJobs;
+        remaining > 0
+            && status != ClaimStatus.NOTHING
+            && shouldContinue(engine, cancellation, deadline);
+        remaining = maxJobs - engine.stats().claimed()) {
+      status = claimer.claim(remaining);
+      if (status == ClaimStatus.NO_CAPACITY) {
         claimer.awaitCapacity();
-      } else if (found == Found.NOTHING && claimer.awaitOwnAttempts()) {
-        found = Found.WORK;
+      } else if (status == ClaimStatus.NOTHING && claimer.awaitOwnAttempts()) {
+        status = ClaimStatus.WORK;
       }
     }
-    if (found == Found.NOTHING && engine.stats().claimed() == 0) {
+    if (status == ClaimStatus.NOTHING && engine.stats().claimed() == 0) {
       // Neither a claim nor a heartbeat has checked for a failover.
       engine
           .runtime()
@@ -105,11 +107,11 @@ final class SingleRun {
   }
 
   private static boolean shouldContinue(
-      Engine engine, CancellationToken cancellation, long endsAt) {
+      Engine engine, CancellationToken cancellation, long deadline) {
     engine.issue().ifPresent(issue -> engine.stats().stopped(issue.problem()));
     return !engine.stats().isStopped()
         && !cancellation.isCancelled()
-        && endsAt - System.nanoTime() > 0;
+        && deadline - System.nanoTime() > 0;
   }
 
   private void reconcile(
@@ -126,13 +128,13 @@ final class SingleRun {
 
   private void runCompletionCallbacks(
       Duration maxTime, CancellationToken cancellation, RunStats stats) {
-    long endsAt = System.nanoTime() + maxTime.toNanos();
+    long deadline = System.nanoTime() + maxTime.toNanos();
     CompletionLoop completions =
         new CompletionLoop(
             context,
             new StoreConnection(context.config().runtimeDataSource()),
             new StoreConnection(context.config().dispatcherDataSource()),
-            () -> !cancellation.isCancelled() && endsAt - System.nanoTime() > 0,
+            () -> !cancellation.isCancelled() && deadline - System.nanoTime() > 0,
             Threads.pool("callback"));
     try {
       completions.deliverAll();

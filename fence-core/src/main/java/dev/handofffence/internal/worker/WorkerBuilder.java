@@ -58,8 +58,10 @@ public final class WorkerBuilder implements Worker.Builder {
     }
     this.queueContext = storeQueue.context();
     this.dispatcher = queueContext.database();
-    int wanted = SLOTS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
-    this.concurrency = PoolSize.fitting(queueContext.database(), Math.min(MAX_CONCURRENCY, wanted));
+    int defaultConcurrency = SLOTS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
+    this.concurrency =
+        PoolSize.limitConcurrency(
+            queueContext.database(), Math.min(MAX_CONCURRENCY, defaultConcurrency));
   }
 
   @Override
@@ -70,14 +72,15 @@ public final class WorkerBuilder implements Worker.Builder {
     return changed();
   }
 
-  private void add(Registration<?, ?> contract) {
-    String contractName = contract.definition().name();
-    if (contract.definition().notifiesOnCompletion() && contract.completionHandler() == null) {
+  private void add(Registration<?, ?> registration) {
+    String contractName = registration.definition().name();
+    if (registration.definition().notifiesOnCompletion()
+        && registration.completionHandler() == null) {
       throw Arguments.invalid(
           "contract %s uses notifyOnCompletion(), so its executor must implement WorkCompletionHandler"
               .formatted(contractName));
     }
-    if (contracts.putIfAbsent(contractName, contract) != null) {
+    if (contracts.putIfAbsent(contractName, registration) != null) {
       throw Arguments.invalid("contract " + contractName + " has two executors; register only one");
     }
   }

@@ -109,7 +109,7 @@ final class WorkerSql {
       Connection connection,
       ServerMonitor server,
       StoreIdentity store,
-      Identity self,
+      Identity identity,
       boolean idle,
       boolean wasIdle,
       boolean listens)
@@ -118,18 +118,18 @@ final class WorkerSql {
         new RoundTrip()
             .add(PREAMBLE, new Binds())
             .add(CHECK_SERVER, new Binds())
-            .add(HEARTBEAT, binds(store, self).set(IDLE, idle));
+            .add(HEARTBEAT, binds(store, identity).set(IDLE, idle));
     if (wasIdle && !idle) {
-      roundTrip.add(WAKE_OTHERS, binds(store, self));
+      roundTrip.add(WAKE_OTHERS, binds(store, identity));
     }
     if (listens) {
       roundTrip.add(LISTEN, new Binds());
     }
     Results results = roundTrip.send(connection, null);
     server.observe(connection, results);
-    Rows row = results.of(UPSERT);
+    Rows rows = results.of(UPSERT);
     return new HeartbeatResult(
-        StoreSql.store(results.of(StoreSql.READ)), !row.isEmpty() && row.single().get(DRAINS));
+        StoreSql.store(results.of(StoreSql.READ)), !rows.isEmpty() && rows.single().get(DRAINS));
   }
 
   /** Detects a failover and recovers from it. Requires autocommit mode. */
@@ -143,24 +143,24 @@ final class WorkerSql {
   }
 
   /** Marks the worker as stopped and executes UNLISTEN. */
-  static void deregister(Connection connection, StoreIdentity store, Identity self)
+  static void deregister(Connection connection, StoreIdentity store, Identity identity)
       throws SQLException {
     new RoundTrip()
         .add(PREAMBLE, new Binds())
-        .add(DEREGISTER, binds(store, self))
-        .add(WAKE_OTHERS, binds(store, self))
+        .add(DEREGISTER, binds(store, identity))
+        .add(WAKE_OTHERS, binds(store, identity))
         .add(UNLISTEN, new Binds())
         .send(connection, null);
   }
 
-  private static Binds binds(StoreIdentity store, Identity self) {
+  private static Binds binds(StoreIdentity store, Identity identity) {
     return StoreSql.bind(new Binds(), store)
-        .set(WORKER_ID, self.workerId())
-        .set(DISPLAY_NAME, self.displayName())
-        .set(CONTRACTS, self.contracts().toArray(String[]::new))
-        .set(RECONCILERS, self.reconcilers().toArray(String[]::new))
-        .set(INTERVAL, self.interval().toNanos() / 1_000)
-        .set(TTL, self.ttl().toNanos() / 1_000);
+        .set(WORKER_ID, identity.workerId())
+        .set(DISPLAY_NAME, identity.displayName())
+        .set(CONTRACTS, identity.contracts().toArray(String[]::new))
+        .set(RECONCILERS, identity.reconcilers().toArray(String[]::new))
+        .set(INTERVAL, identity.interval().toNanos() / 1_000)
+        .set(TTL, identity.ttl().toNanos() / 1_000);
   }
 
   private static Statement upsert() {
