@@ -11,10 +11,10 @@ final class Demo {
     try (EmbeddedPostgres postgres = EmbeddedPostgres.builder().start();
         FakeStripe stripe = new FakeStripe(8090)) {
       String database = ShopProcess.createDatabase(postgres);
-      try (ShopProcess one = ShopProcess.start(8081, database, stripe);
-          ShopProcess other = ShopProcess.start(8082, database, stripe)) {
-        one.awaitStart();
-        other.awaitStart();
+      try (ShopProcess first = ShopProcess.start(8081, database, stripe);
+          ShopProcess second = ShopProcess.start(8082, database, stripe)) {
+        first.awaitStart();
+        second.awaitStart();
         System.out.println("See docs/spring-shop.md for things to try. Press Enter to stop.");
         int ignored = System.in.read();
       }

@@ -34,10 +34,10 @@ final class FakeStripe implements AutoCloseable {
 
   private record Response(int status, String body) {}
 
-  private record Stored(Map<String, String> params, Response response) {}
+  private record StoredResponse(Map<String, String> params, Response response) {}
 
   private final HttpServer server;
-  private final Map<String, Stored> responses = new HashMap<>();
+  private final Map<String, StoredResponse> responses = new HashMap<>();
   private final Map<String, Map<String, Object>> objects = new HashMap<>();
   private final Deque<Response> refusals = new ArrayDeque<>();
   private int calls;
@@ -161,11 +161,11 @@ final class FakeStripe implements AutoCloseable {
       return refusals.remove();
     }
     String key = Objects.requireNonNull(exchange.getRequestHeaders().getFirst("Idempotency-Key"));
-    Stored stored = responses.get(key);
+    StoredResponse stored = responses.get(key);
     if (stored == null) {
       boolean isRefund = exchange.getRequestURI().getPath().equals("/v1/refunds");
       Response response = isRefund ? refund(params) : charge(params);
-      responses.put(key, new Stored(params, response));
+      responses.put(key, new StoredResponse(params, response));
       return response;
     } else if (!stored.params().equals(params)) {
       return error(400, Map.of("type", "idempotency_error"));

@@ -53,9 +53,9 @@ final class Incident {
     WorkStore.of(database).deploy();
     Incident incident = new Incident(WorkQueue.of(database));
     IncidentClock clock = new IncidentClock(database);
-    for (int left = minutes - 1; left >= 0; left--) {
+    for (int remaining = minutes - 1; remaining >= 0; remaining--) {
       clock.startMinute();
-      incident.minutesAgo = left;
+      incident.minutesAgo = remaining;
       incident.placeOrders();
       incident.worker().runOnce(1_000, Duration.ofMinutes(5));
       clock.sampleBacklog();
@@ -72,14 +72,15 @@ final class Incident {
     return Worker.builder(queue)
         .name("shop-1")
         .concurrency(4)
-        .register(new Charges())
-        .register(new Call(RECEIPT, (key, order) -> WorkExit.succeeded("msg_" + order)))
-        .register(new Call(SHIPMENT, (key, order) -> ship(order)))
-        .register(new Call(PAYOUT, (key, order) -> payOut(order)));
+        .register(new ChargeExecutor())
+        .register(
+            new SimulatedExecutor(RECEIPT, (key, order) -> WorkExit.succeeded("msg_" + order)))
+        .register(new SimulatedExecutor(SHIPMENT, (key, order) -> ship(order)))
+        .register(new SimulatedExecutor(PAYOUT, (key, order) -> payOut(order)));
   }
 
   private void placeOrders() {
-    for (int left = 6 + random.nextInt(5); left > 0; left--) {
+    for (int remaining = 6 + random.nextInt(5); remaining > 0; remaining--) {
       int order = nextOrder++;
       String key = "order-" + order;
       queue.enqueueAndCommit(CHARGE.request(key, order));
@@ -122,12 +123,12 @@ final class Incident {
     return WorkContract.of(name, Integer.class, String.class, safety).retryPolicy(RETRY);
   }
 
-  private static class Call implements WorkExecutor<Integer, String> {
+  private static class SimulatedExecutor implements WorkExecutor<Integer, String> {
 
     private final WorkContract<Integer, String> contract;
     private final Handoff.SendWith<Integer, WorkExit<String>> provider;
 
-    Call(
+    SimulatedExecutor(
         WorkContract<Integer, String> contract,
         Handoff.SendWith<Integer, WorkExit<String>> provider) {
       this.contract = contract;
@@ -147,9 +148,10 @@ final class Incident {
     }
   }
 
-  private final class Charges extends Call implements WorkCompletionHandler<Integer, String> {
+  private final class ChargeExecutor extends SimulatedExecutor
+      implements WorkCompletionHandler<Integer, String> {
 
-    Charges() {
+    ChargeExecutor() {
       super(CHARGE, (key, order) -> charge(order));
     }
 

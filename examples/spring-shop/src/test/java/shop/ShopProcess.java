@@ -23,7 +23,7 @@ record ShopProcess(ShopClient client, Process process) implements AutoCloseable 
     try (Connection connection = postgres.getPostgresDatabase().getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("create role shop login");
-      // Embedded servers have it off.
+      // The embedded server disables synchronous_commit by default.
       statement.execute("alter role shop set synchronous_commit = on");
       statement.execute("create database shop owner shop");
     }

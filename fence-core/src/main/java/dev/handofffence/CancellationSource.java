@@ -26,7 +26,7 @@ public final class CancellationSource implements AutoCloseable {
 
   private final Token token = new Token();
 
-  private final Queue<CancellationToken.Registration> links = new ConcurrentLinkedQueue<>();
+  private final Queue<CancellationToken.Registration> registrations = new ConcurrentLinkedQueue<>();
 
   /** Creates a source without parents or a timeout. */
   public CancellationSource() {}
@@ -40,7 +40,7 @@ public final class CancellationSource implements AutoCloseable {
   public static CancellationSource linkedTo(CancellationToken... parents) {
     CancellationSource source = new CancellationSource();
     for (CancellationToken parent : parents) {
-      source.links.add(parent.onCancel(source::cancel));
+      source.registrations.add(parent.onCancel(source::cancel));
     }
     return source;
   }
@@ -59,7 +59,7 @@ public final class CancellationSource implements AutoCloseable {
     }
     Action onTimeout = new Action(this::cancel);
     CompletableFuture<Boolean> timer = new CompletableFuture<>();
-    links.add(
+    registrations.add(
         () -> {
           timer.cancel(false);
           onTimeout.close(); // The timer may have expired without having run the action yet.
@@ -90,7 +90,7 @@ public final class CancellationSource implements AutoCloseable {
   /** Detaches this source from its parents and timeouts without canceling it. Idempotent. */
   @Override
   public void close() {
-    links.forEach(CancellationToken.Registration::close);
+    registrations.forEach(CancellationToken.Registration::close);
   }
 
   static final class Token implements CancellationToken {
@@ -106,8 +106,8 @@ public final class CancellationSource implements AutoCloseable {
     }
 
     @Override
-    public Registration onCancel(Runnable run) {
-      Action action = new Action(Objects.requireNonNull(run, "action"));
+    public Registration onCancel(Runnable runnable) {
+      Action action = new Action(Objects.requireNonNull(runnable, "action"));
       synchronized (actions) {
         if (!canceled) {
           actions.add(action);
@@ -139,22 +139,22 @@ public final class CancellationSource implements AutoCloseable {
     }
 
     private static void runAll(Set<Action> pending) {
-      Throwable first = null;
+      Throwable firstFailure = null;
       for (Action action : pending) {
         try {
           action.runOnce();
         } catch (RuntimeException | Error e) {
-          if (first == null) {
-            first = e;
-          } else if (first != e) {
-            first.addSuppressed(e);
+          if (firstFailure == null) {
+            firstFailure = e;
+          } else if (firstFailure != e) {
+            firstFailure.addSuppressed(e);
           }
         }
       }
-      if (first instanceof Error error) {
+      if (firstFailure instanceof Error error) {
         throw error;
-      } else if (first != null) {
-        throw (RuntimeException) first;
+      } else if (firstFailure != null) {
+        throw (RuntimeException) firstFailure;
       }
     }
   }
@@ -162,18 +162,18 @@ public final class CancellationSource implements AutoCloseable {
   /** An action that runs at most once. Closing it blocks while another thread is running it. */
   private static final class Action {
 
-    private final Runnable run;
+    private final Runnable runnable;
     private boolean done;
 
-    Action(Runnable run) {
-      this.run = run;
+    Action(Runnable runnable) {
+      this.runnable = runnable;
     }
 
     /** The monitor is reentrant, so an action may close its own registration. */
     synchronized void runOnce() {
       if (!done) {
         done = true;
-        run.run();
+        runnable.run();
       }
     }
 

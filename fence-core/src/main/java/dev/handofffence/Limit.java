@@ -40,7 +40,7 @@ public final class Limit {
    * @throws FenceException DUR100 if the value is out of range
    */
   public static Limit concurrency(int maxJobs) {
-    return new Limit(count("concurrency", maxJobs, 100_000), 0, Duration.ZERO);
+    return new Limit(checkCount("concurrency", maxJobs, 100_000), 0, Duration.ZERO);
   }
 
   /**
@@ -70,11 +70,11 @@ public final class Limit {
     }
     return new Limit(
         concurrency,
-        count("rate", maxAttempts, 100_000_000),
+        checkCount("rate", maxAttempts, 100_000_000),
         Arguments.between("period", period, Duration.ofMillis(10), Duration.ofDays(31)));
   }
 
-  private static int count(String name, int value, int max) {
+  private static int checkCount(String name, int value, int max) {
     if (value < 1) {
       throw Arguments.invalid(
           name

@@ -113,8 +113,8 @@ public final class WorkContract<P, R> {
     return new WorkContract<>(
         name,
         1,
-        checked(payload, "payload"),
-        checked(result, "result"),
+        requireValidFormat(payload, "payload"),
+        requireValidFormat(result, "result"),
         providerSafety,
         new Options(
             RetryPolicy.during(DAY),
@@ -305,10 +305,10 @@ public final class WorkContract<P, R> {
       throw invalid(
           "from must be a positive version that this contract cannot read yet, but was " + from);
     }
-    Map<Integer, PayloadCodec<P>> all = new HashMap<>(upgrades);
-    all.put(from, PayloadCodecs.upgraded(checked(old, "payload"), upgrade));
+    Map<Integer, PayloadCodec<P>> newUpgrades = new HashMap<>(upgrades);
+    newUpgrades.put(from, PayloadCodecs.upgraded(requireValidFormat(old, "payload"), upgrade));
     return new WorkContract<>(
-        name, version, payload, result, providerSafety, options, Map.copyOf(all));
+        name, version, payload, result, providerSafety, options, Map.copyOf(newUpgrades));
   }
 
   /** {@return the contract name} */
@@ -401,7 +401,7 @@ public final class WorkContract<P, R> {
     return new WorkContract<>(name, version, payload, result, providerSafety, changed, upgrades);
   }
 
-  private static <T> PayloadCodec<T> checked(PayloadCodec<T> codec, String parameter) {
+  private static <T> PayloadCodec<T> requireValidFormat(PayloadCodec<T> codec, String parameter) {
     if (!FORMAT.matcher(codec.format()).matches()) {
       throw invalid(parameter + " codec format must be 1 to 50 characters from a-z 0-9 -");
     }

@@ -154,15 +154,16 @@ public final class WorkRequest<P, R> {
    */
   public WorkRequest<P, R> header(String name, String value) {
     Identifiers.check("header name", name);
-    Map<String, String> all = new LinkedHashMap<>(headers());
-    all.put(name, value);
+    Map<String, String> newHeaders = new LinkedHashMap<>(headers());
+    newHeaders.put(name, value);
     between("header value length", value.length(), 0, MAX_HEADER_LENGTH);
-    between("header count", all.size(), 0, MAX_HEADERS);
+    between("header count", newHeaders.size(), 0, MAX_HEADERS);
     if (value.indexOf(0) >= 0) {
       throw invalid("header value must not contain the NUL character");
     }
     return with(
-        new Options(delay(), runAt(), deadline(), priority(), retryPolicy(), Map.copyOf(all)));
+        new Options(
+            delay(), runAt(), deadline(), priority(), retryPolicy(), Map.copyOf(newHeaders)));
   }
 
   /** {@return the job's contract} */

@@ -169,7 +169,7 @@ class CitusCommitIT {
   }
 
   /** Runs an operation after an application write: first with a crash, then without. */
-  private void assertAtomic(Consumer<WorkQueue> operation, String effect) {
+  private void assertAtomic(Consumer<WorkQueue> operation, String expectedRows) {
     shop.admin.execute("DELETE FROM audit");
     Runnable transaction =
         () ->
@@ -180,10 +180,10 @@ class CitusCommitIT {
                 });
 
     crashCoordinatorDuring(transaction);
-    assertThat(shop.count("audit")).isEqualTo(shop.count(effect)).isZero();
+    assertThat(shop.count("audit")).isEqualTo(shop.count(expectedRows)).isZero();
 
     transaction.run();
-    assertThat(shop.count("audit")).isEqualTo(shop.count(effect)).isOne();
+    assertThat(shop.count("audit")).isEqualTo(shop.count(expectedRows)).isOne();
   }
 
   /** Crashes the coordinator after the data node has flushed its part. */

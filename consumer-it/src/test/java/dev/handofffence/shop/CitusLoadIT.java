@@ -87,7 +87,7 @@ class CitusLoadIT {
   private void injectFaults() {
     for (String mode : List.of("force_logical", "block_writes")) {
       awaitProgress();
-      shop.move(shop.admin, mode.equals("force_logical") ? 1 : 2, mode);
+      shop.moveShards(shop.admin, mode.equals("force_logical") ? 1 : 2, mode);
     }
     for (CitusNode node : shop.cluster.dataNodes()) {
       awaitProgress();

@@ -66,7 +66,9 @@ class CitusLocksIT {
                     var result =
                         work.fence()
                             .execute(
-                                tx, (same, token) -> mayCharge(same.dsl()), work.cancellation());
+                                tx,
+                                (callbackTx, token) -> mayCharge(callbackTx.dsl()),
+                                work.cancellation());
                     assertThat(result.orElseThrow().handoffPrepared()).isTrue();
                     revokeAfter(injection);
                   });
@@ -94,7 +96,10 @@ class CitusLocksIT {
                     var move = holdMoveInItsSecondPhase(source);
                     try {
                       work.fence()
-                          .execute(tx, (same, token) -> mayCharge(same.dsl()), work.cancellation())
+                          .execute(
+                              tx,
+                              (callbackTx, token) -> mayCharge(callbackTx.dsl()),
+                              work.cancellation())
                           .orElseThrow();
                     } finally {
                       source.releaseCommits();
@@ -144,7 +149,7 @@ class CitusLocksIT {
             () ->
                 shop.admin.transaction(
                     tx -> {
-                      shop.move(tx.dsl(), 1, "block_writes");
+                      shop.moveShards(tx.dsl(), 1, "block_writes");
                       shop.coordinator.holdCommits();
                     }));
     shop.coordinator.awaitHeld("COMMIT");
@@ -158,7 +163,7 @@ class CitusLocksIT {
   private Runnable prepare(Fault fault) {
     return switch (fault) {
       case ONLINE_MOVE -> startOnlineMove();
-      case BLOCKING_MOVE -> () -> shop.move(shop.admin, 1, "block_writes");
+      case BLOCKING_MOVE -> () -> shop.moveShards(shop.admin, 1, "block_writes");
       case SPLIT ->
           () ->
               shop.admin.execute(
@@ -176,7 +181,7 @@ class CitusLocksIT {
             () ->
                 shop.admin.transaction(
                     tx -> {
-                      shop.move(tx.dsl(), 1, "force_logical");
+                      shop.moveShards(tx.dsl(), 1, "force_logical");
                       copied.complete(true);
                       mayCommit.join();
                     }));

@@ -217,7 +217,7 @@ final class CitusShop implements AutoCloseable {
   }
 
   /** Moves a customer's shards to the other data node. */
-  void move(DSLContext session, int customer, String mode) {
+  void moveShards(DSLContext session, int customer, String mode) {
     CitusNode source = nodeOf(customer);
     CitusNode target = cluster.dataNodes().get(1 - cluster.dataNodes().indexOf(source));
     session.execute(

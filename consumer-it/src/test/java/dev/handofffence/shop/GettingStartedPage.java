@@ -39,15 +39,15 @@ final class GettingStartedPage {
    *
    * @param name the Markdown file name
    * @param folder an empty project directory
-   * @param change adapts the text to the test environment, such as the server address
+   * @param adapter adapts the text to the test environment, such as the server address
    */
-  GettingStartedPage(String name, Path folder, UnaryOperator<String> change) throws IOException {
+  GettingStartedPage(String name, Path folder, UnaryOperator<String> adapter) throws IOException {
     this.folder = folder;
     this.blocks =
         BLOCK
-            .matcher(change.apply(Files.readString(PAGES.resolve(name))))
+            .matcher(adapter.apply(Files.readString(PAGES.resolve(name))))
             .results()
-            .map(found -> new Block(found.group(1), found.group(2), found.group(3)))
+            .map(match -> new Block(match.group(1), match.group(2), match.group(3)))
             .toList();
   }
 

@@ -55,7 +55,7 @@ class GettingStartedRail {
       DSLContext admin = DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES);
       admin.execute("create role shop login password 'change-me'");
       admin.execute("create database shop owner shop");
-      String web = freePort();
+      String httpPort = freePort();
       GettingStartedPage page =
           new GettingStartedPage(
               "spring.md",
@@ -63,18 +63,19 @@ class GettingStartedRail {
               text ->
                   text.replace("0.1.0-SNAPSHOT", System.getProperty("fence.rail.version"))
                       .replace("localhost/shop", "localhost:" + port(server) + "/shop")
-                      .replace("localhost:8080", "localhost:" + web));
+                      .replace("localhost:8080", "localhost:" + httpPort));
       assertThat(page.write()).hasSize(3);
 
       Path output = folder.resolve("output.txt");
       Process shop =
-          shell(page.commands().get(0), Map.of("SERVER_PORT", web))
+          shell(page.commands().get(0), Map.of("SERVER_PORT", httpPort))
               .redirectOutput(output.toFile())
               .start();
       try {
-        String order = page.commands().get(1) + " || true"; // wait for the shop to start
-        until(shop, output, () -> run(order, Map.of()).endsWith("accepted"));
-        until(shop, output, () -> Files.readString(output).contains("Charged 1999 cents"));
+        String orderCommand = page.commands().get(1) + " || true"; // wait for the shop to start
+        awaitWhileRunning(shop, output, () -> run(orderCommand, Map.of()).endsWith("accepted"));
+        awaitWhileRunning(
+            shop, output, () -> Files.readString(output).contains("Charged 1999 cents"));
       } finally {
         shop.descendants().forEach(ProcessHandle::destroy);
         shop.destroy();
@@ -83,16 +84,16 @@ class GettingStartedRail {
     }
   }
 
-  private static void until(Process process, Path output, Callable<Boolean> condition)
+  private static void awaitWhileRunning(Process process, Path output, Callable<Boolean> condition)
       throws Exception {
     while (!condition.call()) {
       assertThat(process.waitFor(1, TimeUnit.SECONDS))
-          .as(() -> "the shop exited: " + contents(output))
+          .as(() -> "the shop exited: " + readFile(output))
           .isFalse();
     }
   }
 
-  private static String contents(Path file) {
+  private static String readFile(Path file) {
     try {
       return Files.readString(file);
     } catch (IOException e) {

@@ -74,7 +74,7 @@ class GettingStartedTest {
     }
     assertThat(command).isEqualTo("mvn -q compile exec:java -Dexec.mainClass=shop.Main");
     compile();
-    return java("shop.Main");
+    return runJava("shop.Main");
   }
 
   private void execute(String sql) {
@@ -122,7 +122,7 @@ class GettingStartedTest {
         .collect(Collectors.joining(File.pathSeparator));
   }
 
-  private String java(String mainClass) throws Exception {
+  private String runJava(String mainClass) throws Exception {
     String classPath =
         String.join(
             File.pathSeparator,
@@ -146,14 +146,14 @@ class GettingStartedTest {
 
   @Test
   void versions_matchTheBuild() throws Exception {
-    String build = Files.readString(Path.of("../pom.xml"));
+    String pom = Files.readString(Path.of("../pom.xml"));
     String page = Files.readString(Path.of("../docs/getting-started.md"));
 
     for (String property :
         List.of("jackson.version", "flyway.version", "slf4j.version", "jooq.version")) {
-      assertThat(page).contains("<version>" + valueOf(property, build) + "</version>");
+      assertThat(page).contains("<version>" + valueOf(property, pom) + "</version>");
     }
-    assertThat(page).contains("<fence.version>" + valueOf("revision", build) + "<");
+    assertThat(page).contains("<fence.version>" + valueOf("revision", pom) + "<");
   }
 
   private static String valueOf(String property, String pom) {

@@ -45,10 +45,11 @@ record InterceptedExecutor(
             HandoffFence.class,
             work.fence(),
             (method, result) -> {
-              reach(method.equals("execute") ? Point.BEFORE_COMMIT : Point.BEFORE_SEND, source);
+              runActionAt(
+                  method.equals("execute") ? Point.BEFORE_COMMIT : Point.BEFORE_SEND, source);
               return result;
             });
-    reach(Point.BEFORE_FENCE, source);
+    runActionAt(Point.BEFORE_FENCE, source);
     return executor.execute(
         intercept(
             WorkContext.class,
@@ -61,7 +62,7 @@ record InterceptedExecutor(
                 }));
   }
 
-  private void reach(Point reached, CancellationSource source) {
+  private void runActionAt(Point reached, CancellationSource source) {
     if (reached == point) {
       action.accept(source);
     }

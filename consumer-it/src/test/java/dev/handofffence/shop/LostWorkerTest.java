@@ -29,7 +29,7 @@ class LostWorkerTest {
   @EnumSource
   void killedWorker_chargesAndCompletesOnce(Point point) throws Exception {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
-    try (WorkerProcess worker = WorkerProcess.startAndStopAt(point, shop.name())) {
+    try (WorkerProcess worker = WorkerProcess.startAndPauseAt(point, shop.name())) {
       worker.kill();
     }
     assertThat(shop.completions(order)).isEmpty();
@@ -44,7 +44,7 @@ class LostWorkerTest {
   @Test
   void workerFrozenBeforeItsCheck_doesNotChargeAgain() throws Exception {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
-    try (WorkerProcess worker = WorkerProcess.startAndStopAt(Point.CLAIMED, shop.name())) {
+    try (WorkerProcess worker = WorkerProcess.startAndPauseAt(Point.CLAIMED, shop.name())) {
       worker.freeze();
       shop.takeOver(order, bank);
       assertThat(bank.calls()).isOne();

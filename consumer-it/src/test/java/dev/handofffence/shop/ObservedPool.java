@@ -17,19 +17,19 @@ final class ObservedPool implements DataSource, AutoCloseable {
 
   private final HikariDataSource pool;
   private final ThreadLocal<Integer> held = ThreadLocal.withInitial(() -> 0);
-  private final Set<Thread> executors = ConcurrentHashMap.newKeySet();
+  private final Set<Thread> executorThreads = ConcurrentHashMap.newKeySet();
   private volatile boolean nestedAcquisition;
 
-  ObservedPool(DataSource login, int size) {
+  ObservedPool(DataSource dataSource, int size) {
     HikariConfig config = new HikariConfig();
-    config.setDataSource(login);
+    config.setDataSource(dataSource);
     config.setMaximumPoolSize(size);
     this.pool = new HikariDataSource(config);
   }
 
   /** Marks the current thread as an executor thread. Other threads are not checked. */
   void watchThisThread() {
-    executors.add(Thread.currentThread());
+    executorThreads.add(Thread.currentThread());
   }
 
   int heldByCurrentThread() {
@@ -43,7 +43,7 @@ final class ObservedPool implements DataSource, AutoCloseable {
 
   @Override
   public Connection getConnection() throws SQLException {
-    nestedAcquisition |= held.get() > 0 && executors.contains(Thread.currentThread());
+    nestedAcquisition |= held.get() > 0 && executorThreads.contains(Thread.currentThread());
     Connection connection = pool.getConnection();
     held.set(held.get() + 1);
     return (Connection)

@@ -37,9 +37,9 @@ class PlainFlywayTest {
 
   private final PostgresServer server = PostgresServer.shared();
   private final String name = server.createDatabase("empty", superuser -> {});
-  private final DataSource login = ShopDatabase.createRole(server.superuser(name));
-  private final DSLContext db = DSL.using(login, SQLDialect.POSTGRES);
-  private final WorkStore store = WorkStore.of(login);
+  private final DataSource dataSource = ShopDatabase.createRole(server.superuser(name));
+  private final DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
+  private final WorkStore store = WorkStore.of(dataSource);
 
   static List<Map<String, String>> settings() {
     return List.of(
@@ -86,11 +86,12 @@ class PlainFlywayTest {
   }
 
   @Test
-  void flyway_upgradesAStoreThatDeployCreated(@TempDir Path next) throws IOException {
+  void flyway_upgradesAStoreThatDeployCreated(@TempDir Path newMigrations) throws IOException {
     store.deploy();
-    Files.writeString(next.resolve("V999__next.sql"), "CREATE TABLE durable.next (id integer)");
+    Files.writeString(
+        newMigrations.resolve("V999__next.sql"), "CREATE TABLE durable.next (id integer)");
 
-    Flyway upgrade = library(RECOMMENDED).locations(LIBRARY, "filesystem:" + next).load();
+    Flyway upgrade = library(RECOMMENDED).locations(LIBRARY, "filesystem:" + newMigrations).load();
 
     assertThat(upgrade.migrate().migrationsExecuted).isOne();
     assertThat(store.deploy().check()).isEmpty();
@@ -116,18 +117,19 @@ class PlainFlywayTest {
   }
 
   @Test
-  void deploy_upgradesAHistorySharedWithTheApplication(@TempDir Path own) throws IOException {
-    Files.writeString(own.resolve("V20260101__own.sql"), "CREATE TABLE own (id integer)");
-    Files.writeString(own.resolve("R__view.sql"), "CREATE VIEW own_view AS TABLE own");
+  void deploy_upgradesAHistorySharedWithTheApplication(@TempDir Path appMigrations)
+      throws IOException {
+    Files.writeString(appMigrations.resolve("V20260101__own.sql"), "CREATE TABLE own (id integer)");
+    Files.writeString(appMigrations.resolve("R__view.sql"), "CREATE VIEW own_view AS TABLE own");
     library(Map.of()).target("2").load().migrate();
     application()
-        .locations("filesystem:" + own)
+        .locations("filesystem:" + appMigrations)
         .ignoreMigrationPatterns("*:missing")
         .load()
         .migrate();
 
     assertThat(store.deploy().check()).isEmpty();
-    Flyway shared = application().locations(LIBRARY, "filesystem:" + own).load();
+    Flyway shared = application().locations(LIBRARY, "filesystem:" + appMigrations).load();
     assertThat(shared.migrate().migrationsExecuted).isZero();
   }
 
@@ -153,17 +155,17 @@ class PlainFlywayTest {
   }
 
   private FluentConfiguration application() {
-    return Flyway.configure().dataSource(login);
+    return Flyway.configure().dataSource(dataSource);
   }
 
   private FluentConfiguration library(Map<String, String> settings) {
-    return Flyway.configure().configuration(settings).dataSource(login).locations(LIBRARY);
+    return Flyway.configure().configuration(settings).dataSource(dataSource).locations(LIBRARY);
   }
 
   private void assertJobSucceeds() {
     db.insertInto(CUSTOMER).values(1, true).execute();
     Bank bank = new Bank(db);
-    WorkQueue queue = WorkQueue.of(login);
+    WorkQueue queue = WorkQueue.of(dataSource);
     UUID order = new Orders(db, queue).create(1, 1999);
 
     Worker.builder(queue).register(new ChargeCard(bank)).runOnce(100, Duration.ofMinutes(5));

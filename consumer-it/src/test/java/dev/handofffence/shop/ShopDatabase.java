@@ -84,13 +84,13 @@ final class ShopDatabase implements AutoCloseable {
   /** Recovers the job of a killed or suspended worker and runs it until the order is updated. */
   void takeOver(UUID order, PaymentProvider provider) {
     for (int round = 0; round < 10 && payment(order) == null; round++) {
-      passTime();
+      expireLeasesAndDelays();
       runOnce(provider);
     }
   }
 
   /** Expires all leases and retry delays. */
-  void passTime() {
+  void expireLeasesAndDelays() {
     DSLContext admin = DSL.using(server.superuser(name), SQLDialect.POSTGRES);
     admin.execute(
         "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() - interval '1 second'"

@@ -32,7 +32,10 @@ class ShopTest {
     shop.close();
   }
 
-  /** The packed rail also builds the shop without its module descriptor. */
+  /**
+   * The release check for the packaged artifacts also builds the shop without its module
+   * descriptor.
+   */
   @Test
   void shop_isAModuleUnlessOnTheClassPath() {
     boolean modular = !"false".equals(System.getProperty("fence.modular"));
@@ -117,8 +120,8 @@ class ShopTest {
 
   @Test
   void orderThatRollsBack_leavesNoPayment() {
-    int unknown = 3;
-    assertThatThrownBy(() -> shop.orders.create(unknown, 1999))
+    int unknownCustomer = 3;
+    assertThatThrownBy(() -> shop.orders.create(unknownCustomer, 1999))
         .isInstanceOf(IntegrityConstraintViolationException.class);
 
     shop.runOnce(bank);
@@ -131,7 +134,7 @@ class ShopTest {
   void orders_canBeJoinedWithTheStateOfTheirPayments() {
     UUID paid = shop.orders.create(CUSTOMER_1, 1999);
     shop.runOnce(bank);
-    UUID open = shop.orders.create(CUSTOMER_1, 2999);
+    UUID unpaid = shop.orders.create(CUSTOMER_1, 2999);
 
     var payments =
         shop.db.transactionResult(
@@ -148,6 +151,7 @@ class ShopTest {
 
     assertThat(payments)
         .extracting(row -> row.value1(), row -> row.value2())
-        .containsExactlyInAnyOrder(tuple(paid, WorkState.SUCCEEDED), tuple(open, WorkState.READY));
+        .containsExactlyInAnyOrder(
+            tuple(paid, WorkState.SUCCEEDED), tuple(unpaid, WorkState.READY));
   }
 }

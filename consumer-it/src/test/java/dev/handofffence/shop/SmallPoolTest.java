@@ -20,27 +20,27 @@ class SmallPoolTest {
     try (ShopDatabase shop = new ShopDatabase();
         ObservedPool pool = new ObservedPool(shop.login, 10)) {
       CountDownLatch charged = new CountDownLatch(ORDERS);
-      AtomicInteger chargedWithAConnection = new AtomicInteger();
+      AtomicInteger connectionsHeldDuringCharge = new AtomicInteger();
       PaymentProvider provider =
           (key, charge) -> {
-            chargedWithAConnection.addAndGet(pool.heldByCurrentThread());
+            connectionsHeldDuringCharge.addAndGet(pool.heldByCurrentThread());
             charged.countDown();
             return "ch_" + key;
           };
 
-      Worker.Builder worker =
+      Worker.Builder builder =
           Worker.builder(WorkQueue.of(pool))
               .register(
                   new PausingExecutor(new ChargeCard(provider), pool::watchThisThread, () -> {}))
               .concurrency(8);
-      try (Worker running = worker.start()) {
+      try (Worker worker = builder.start()) {
         for (int order = 0; order < ORDERS; order++) {
           shop.orders.create(CUSTOMER_1, 1999);
         }
-        assertThat(charged.await(5, TimeUnit.MINUTES)).as("%s", running.health()).isTrue();
+        assertThat(charged.await(5, TimeUnit.MINUTES)).as("%s", worker.health()).isTrue();
       }
 
-      assertThat(chargedWithAConnection).hasValue(0);
+      assertThat(connectionsHeldDuringCharge).hasValue(0);
       assertThat(pool.nestedAcquisition()).isFalse();
     }
   }

@@ -45,7 +45,7 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /** Starts a worker and returns when it has reached the point. */
-  static WorkerProcess startAndStopAt(Point point, String database) throws IOException {
+  static WorkerProcess startAndPauseAt(Point point, String database) throws IOException {
     WorkerProcess worker =
         new WorkerProcess(jvm(WorkerProcess.class, point.name(), database).start());
     worker.await(point.name());
@@ -133,29 +133,30 @@ final class WorkerProcess implements AutoCloseable {
    * @param args the pause point and the database name
    */
   public static void main(String[] args) {
-    Point stop = Point.valueOf(args[0]);
-    DataSource login = ShopDatabase.login(args[1]);
-    DSLContext db = DSL.using(login, SQLDialect.POSTGRES);
+    Point pausePoint = Point.valueOf(args[0]);
+    DataSource dataSource = ShopDatabase.login(args[1]);
+    DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
     Bank bank = new Bank(db);
     PaymentProvider provider =
         (key, charge) -> {
-          reach(Point.HANDOFF_COMMITTED, stop);
+          pauseIfAt(Point.HANDOFF_COMMITTED, pausePoint);
           String reference = bank.charge(key, charge);
-          reach(Point.CHARGED, stop);
+          pauseIfAt(Point.CHARGED, pausePoint);
           return reference;
         };
-    Worker.builder(WorkQueue.builder(login).transactions(new Stopping(db, stop)).build())
+    Worker.builder(
+            WorkQueue.builder(dataSource).transactions(new PausingRunner(db, pausePoint)).build())
         .register(
             new PausingExecutor(
                 new ChargeCard(provider),
-                () -> reach(Point.CLAIMED, stop),
-                () -> reach(Point.OUTCOME_NOT_RECORDED, stop)))
+                () -> pauseIfAt(Point.CLAIMED, pausePoint),
+                () -> pauseIfAt(Point.OUTCOME_NOT_RECORDED, pausePoint)))
         .runOnce(1, Duration.ofMinutes(5));
     System.out.println("done");
   }
 
-  private static void reach(Point point, Point stop) {
-    if (point == stop) {
+  private static void pauseIfAt(Point point, Point pausePoint) {
+    if (point == pausePoint) {
       System.out.println(point);
       try {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
@@ -166,15 +167,15 @@ final class WorkerProcess implements AutoCloseable {
   }
 
   /** The first transaction is the handoff; the second is the completion callback. */
-  private static final class Stopping implements TransactionRunner {
+  private static final class PausingRunner implements TransactionRunner {
 
     private final DSLContext db;
-    private final Point stop;
+    private final Point pausePoint;
     private Point next = Point.HANDOFF_NOT_COMMITTED;
 
-    Stopping(DSLContext db, Point stop) {
+    PausingRunner(DSLContext db, Point pausePoint) {
       this.db = db;
-      this.stop = stop;
+      this.pausePoint = pausePoint;
     }
 
     @Override
@@ -182,7 +183,7 @@ final class WorkerProcess implements AutoCloseable {
       return db.transactionResult(
           tx -> {
             T result = body.run(tx);
-            reach(next, stop);
+            pauseIfAt(next, pausePoint);
             next = Point.CALLBACK_NOT_COMMITTED;
             return result;
           });

@@ -65,7 +65,8 @@ final class FaultMatrix {
         ROWS.stream()
             .flatMap(row -> Stream.of(row, row.withKeys(true)))
             .collect(
-                Collectors.groupingBy(FaultMatrix::run, LinkedHashMap::new, Collectors.toList()));
+                Collectors.groupingBy(
+                    FaultMatrix::runGroup, LinkedHashMap::new, Collectors.toList()));
     for (List<Scenario> scenarios : runs.values()) {
       cells.addAll(harness.run(scenarios, COLUMNS, 1));
     }
@@ -81,17 +82,17 @@ final class FaultMatrix {
   }
 
   /** Groups rows that can share a run. The failover comes last because it affects later jobs. */
-  private static Enum<?> run(Scenario row) {
+  private static Enum<?> runGroup(Scenario row) {
     if (row.change().isGlobal()) {
       return row.change();
     }
     return row.fault() == Fault.FREEZE ? Fault.FREEZE : Fault.KILL;
   }
 
-  private static String table(List<Result> cells, boolean keys) {
+  private static String table(List<Result> cells, boolean honorsKeys) {
     StringBuilder table =
         new StringBuilder(
-            "\n### Provider " + (keys ? "with" : "without") + " idempotency keys\n\n");
+            "\n### Provider " + (honorsKeys ? "with" : "without") + " idempotency keys\n\n");
     table.append(line("fault", COLUMNS.stream().map(s -> s.name().toLowerCase(Locale.ROOT))));
     table.append(line("---", COLUMNS.stream().map(s -> "---")));
     for (Scenario row : ROWS) {
@@ -99,7 +100,7 @@ final class FaultMatrix {
           line(
               row.label(),
               cells.stream()
-                  .filter(r -> r.payment().scenario().equals(row.withKeys(keys)))
+                  .filter(r -> r.payment().scenario().equals(row.withKeys(honorsKeys)))
                   .map(Result::cell)));
     }
     return table.toString();

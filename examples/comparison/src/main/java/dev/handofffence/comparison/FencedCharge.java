@@ -75,19 +75,19 @@ class FencedCharge implements WorkExecutor<Integer, String> {
   }
 
   static Worker start(DataSource pool, ProviderClient provider, int threads) {
-    return Worker.builder(WorkQueue.builder(pool).listener(new AfterCheck(provider)).build())
+    return Worker.builder(WorkQueue.builder(pool).listener(new HandoffListener(provider)).build())
         .register(
             new FencedCharge(Strategy.KEYED, provider),
             new FencedCharge(Strategy.MANUAL, provider),
-            new Reconciled(provider))
+            new ReconcilingCharge(provider))
         .concurrency(threads)
         .start();
   }
 
-  private static final class Reconciled extends FencedCharge
+  private static final class ReconcilingCharge extends FencedCharge
       implements WorkReconciler<Integer, String> {
 
-    Reconciled(ProviderClient provider) {
+    ReconcilingCharge(ProviderClient provider) {
       super(Strategy.RECONCILER, provider);
     }
 
@@ -102,7 +102,7 @@ class FencedCharge implements WorkExecutor<Integer, String> {
   }
 
   /** A listener runs on the attempt's thread between the handoff's commit and the send. */
-  private record AfterCheck(ProviderClient provider) implements WorkListener {
+  private record HandoffListener(ProviderClient provider) implements WorkListener {
 
     @Override
     public void onHandoff(WorkListener.Event event) {

@@ -46,41 +46,41 @@ final class Harness implements AutoCloseable {
     }
     List<Account> all =
         scenarios.stream()
-            .flatMap(scenario -> strategies.stream().map(s -> open(s, scenario)))
+            .flatMap(scenario -> strategies.stream().map(s -> openAccount(s, scenario)))
             .toList();
-    List<Account> held =
+    List<Account> blocked =
         all.stream().filter(a -> a.payment.scenario().fault().stopsProcess()).toList();
-    int threads = held.size() + SPARE_THREADS;
+    int threads = blocked.size() + SPARE_THREADS;
     try (var workers = new WorkerProcesses(database.url, provider.url(), threads);
         var replacement = new WorkerProcesses(database.url, provider.url(), SPARE_THREADS)) {
       progress.accept(
           "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
       boolean failsOver = scenarios.get(0).change() == Change.FAILOVER;
       if (failsOver) {
-        held.forEach(a -> database.enqueue(a.payment));
+        blocked.forEach(a -> database.enqueue(a.payment));
         database.copyToStandby();
       }
       workers.start(processes);
       progress.accept("running " + all.size() + " payments");
-      List<Account> others = all.stream().filter(a -> !held.contains(a)).toList();
+      List<Account> others = all.stream().filter(a -> !blocked.contains(a)).toList();
       others.forEach(a -> database.enqueue(a.payment));
       awaitEach(others, "first attempt", a -> a.injector.isResumedAttemptFinished());
       awaitEach(others, "final status", this::hasFinalStatus);
       if (!failsOver) {
-        held.forEach(a -> database.enqueue(a.payment));
+        blocked.forEach(a -> database.enqueue(a.payment));
       }
-      awaitEach(held, "fault point", a -> a.injector.isReached());
-      if (held.isEmpty()) {
+      awaitEach(blocked, "fault point", a -> a.injector.isReached());
+      if (blocked.isEmpty()) {
         workers.shutDown();
       } else {
-        inject(faults.get(0), held, workers, replacement);
+        inject(faults.get(0), blocked, workers, replacement);
       }
       return all.stream().map(this::result).toList();
     }
   }
 
   private void inject(
-      Fault fault, List<Account> held, WorkerProcesses workers, WorkerProcesses replacement)
+      Fault fault, List<Account> blocked, WorkerProcesses workers, WorkerProcesses replacement)
       throws IOException {
     if (fault == Fault.KILL) {
       workers.kill();
@@ -90,38 +90,38 @@ final class Harness implements AutoCloseable {
     progress.accept(
         (fault == Fault.KILL ? "SIGKILL" : "SIGSTOP")
             + " with "
-            + held.size()
+            + blocked.size()
             + " payments in flight");
-    if (held.stream()
+    if (blocked.stream()
         .anyMatch(a -> a.payment.scenario().change() != Change.NONE && a.injector.isTakenOver())) {
       throw new IllegalStateException(
           "A lease expired before the fault was injected. Repeat the run with less load.");
     }
-    switch (held.get(0).payment.scenario().change()) {
+    switch (blocked.get(0).payment.scenario().change()) {
       case FAILOVER -> database.failOver();
       case KEY_EXPIRES -> {
         database.advanceTime(Duration.ofHours(25));
-        held.forEach(Account::forgetKeys);
+        blocked.forEach(Account::forgetKeys);
       }
-      default -> held.forEach(a -> database.applyChange(a.payment));
+      default -> blocked.forEach(a -> database.applyChange(a.payment));
     }
     progress.accept(
         "a new worker takes over when the " + WorkerMain.LEASE.toSeconds() + " s leases expire");
     replacement.start(1);
-    awaitEach(held, "takeover", this::hasFinalStatus);
-    held.forEach(a -> a.injector.release());
+    awaitEach(blocked, "takeover", this::hasFinalStatus);
+    blocked.forEach(a -> a.injector.release());
     if (fault == Fault.FREEZE) {
       progress.accept("SIGCONT");
       workers.signal("CONT");
       // Shutting down earlier would cancel the attempts and hide late sends.
-      awaitEach(held, "resumed attempt", a -> a.injector.isResumedAttemptFinished());
+      awaitEach(blocked, "resumed attempt", a -> a.injector.isResumedAttemptFinished());
       workers.shutDown();
-      awaitEach(held, "final status", this::hasFinalStatus);
+      awaitEach(blocked, "final status", this::hasFinalStatus);
     }
     replacement.shutDown();
   }
 
-  private Account open(Strategy strategy, Scenario scenario) {
+  private Account openAccount(Strategy strategy, Scenario scenario) {
     Payment payment = new Payment(++lastId, strategy, scenario);
     return provider.open(payment, new FaultInjector(scenario, () -> database.applyChange(payment)));
   }

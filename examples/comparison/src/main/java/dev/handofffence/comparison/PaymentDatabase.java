@@ -159,8 +159,8 @@ final class PaymentDatabase implements AutoCloseable {
 
   private boolean awaitsReconciler(Payment payment) {
     var job = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
-    boolean changedSince = job.suspendReason().isEmpty();
-    return changedSince || (payment.strategy() == Strategy.RECONCILER && job.ambiguous());
+    boolean noLongerSuspended = job.suspendReason().isEmpty();
+    return noLongerSuspended || (payment.strategy() == Strategy.RECONCILER && job.ambiguous());
   }
 
   @Override

@@ -30,7 +30,7 @@ final class ProviderServer implements AutoCloseable {
     }
 
     private synchronized void charge(String key) {
-      if (!payment.scenario().keys() || !chargedKeys.contains(key)) {
+      if (!payment.scenario().honorsKeys() || !chargedKeys.contains(key)) {
         chargedKeys.add(key);
       }
     }

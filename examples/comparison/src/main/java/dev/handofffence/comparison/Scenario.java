@@ -6,9 +6,9 @@ import java.util.Locale;
  * A fault that is injected into a payment's first attempt, and an optional change that occurs
  * during the fault.
  *
- * @param keys whether the provider honors idempotency keys
+ * @param honorsKeys whether the provider honors idempotency keys
  */
-record Scenario(Fault fault, Point point, Change change, boolean keys) {
+record Scenario(Fault fault, Point point, Change change, boolean honorsKeys) {
 
   static final Scenario UNDISTURBED = of(Fault.STALL, Point.BEFORE_CHECK);
 
@@ -57,8 +57,8 @@ record Scenario(Fault fault, Point point, Change change, boolean keys) {
     return new Scenario(fault, point, Change.NONE, false);
   }
 
-  Scenario with(Change during) {
-    return new Scenario(fault, point, during, keys);
+  Scenario with(Change newChange) {
+    return new Scenario(fault, point, newChange, honorsKeys);
   }
 
   Scenario withKeys(boolean honored) {

@@ -7,11 +7,12 @@ import java.util.List;
 record Totals(long chargedOnce, long chargedTwice, long notCharged, long needOperator) {
 
   static Totals of(Strategy strategy, List<Result> results) {
-    List<Result> own = results.stream().filter(r -> r.payment().strategy() == strategy).toList();
+    List<Result> matching =
+        results.stream().filter(r -> r.payment().strategy() == strategy).toList();
     return new Totals(
-        own.stream().filter(r -> r.charges() == 1).count(),
-        own.stream().filter(r -> r.charges() > 1).count(),
-        own.stream().filter(r -> r.charges() == 0).count(),
-        own.stream().filter(r -> r.status() == Status.NEEDS_OPERATOR).count());
+        matching.stream().filter(r -> r.charges() == 1).count(),
+        matching.stream().filter(r -> r.charges() > 1).count(),
+        matching.stream().filter(r -> r.charges() == 0).count(),
+        matching.stream().filter(r -> r.status() == Status.NEEDS_OPERATOR).count());
   }
 }

@@ -62,10 +62,10 @@ final class Doctor {
         dataSource,
         "Diagnosing the store",
         connection -> {
-          runIfPermitted(connection, this::server);
-          runIfPermitted(connection, this::pooler);
-          runIfPermitted(connection, this::transactions);
-          runIfPermitted(connection, this::connections);
+          runIfPermitted(connection, this::checkServer);
+          runIfPermitted(connection, this::checkPooler);
+          runIfPermitted(connection, this::checkTransactions);
+          runIfPermitted(connection, this::checkConnections);
           return connection;
         });
     List<Finding> schemaFindings = SchemaInspection.of(dataSource).findings();
@@ -76,11 +76,11 @@ final class Doctor {
           "Diagnosing the store",
           connection -> {
             runIfPermitted(connection, c -> findings.addAll(IntegritySql.findings(c)));
-            runIfPermitted(connection, this::lockHolders);
-            runIfPermitted(connection, this::roles);
-            runIfPermitted(connection, this::epoch);
+            runIfPermitted(connection, this::checkLockHolders);
+            runIfPermitted(connection, this::checkRoles);
+            runIfPermitted(connection, this::checkEpoch);
             runIfPermitted(connection, c -> Replication.diagnose(c, this::add));
-            runIfPermitted(connection, this::conflicts);
+            runIfPermitted(connection, this::checkConflicts);
             return connection;
           });
     }
@@ -101,7 +101,7 @@ final class Doctor {
     findings.add(new Finding(message, fix));
   }
 
-  private void server(Connection connection) throws SQLException {
+  private void checkServer(Connection connection) throws SQLException {
     for (Row row : RoundTrip.query(connection, DoctorSql.SERVER)) {
       String name = row.get(DoctorSql.NAME);
       switch (name) {
@@ -126,7 +126,7 @@ final class Doctor {
   }
 
   /** Detects a pooler by comparing the pid reported to the driver with the backend pid. */
-  private void pooler(Connection connection) throws SQLException {
+  private void checkPooler(Connection connection) throws SQLException {
     PGConnection driver = connection.unwrap(PGConnection.class);
     long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.NUMBER);
     if (driver.getBackendPID() != backendPid && driver.getPrepareThreshold() != 0) {
@@ -137,7 +137,7 @@ final class Doctor {
     }
   }
 
-  private void transactions(Connection connection) throws SQLException {
+  private void checkTransactions(Connection connection) throws SQLException {
     Binds binds = new Binds().set(DoctorSql.MAX_AGE_SECONDS, maxTransactionAge.toSeconds());
     for (Row row : RoundTrip.query(connection, DoctorSql.OLD_TRANSACTIONS, binds)) {
       add(
@@ -147,7 +147,7 @@ final class Doctor {
     }
   }
 
-  private void lockHolders(Connection connection) throws SQLException {
+  private void checkLockHolders(Connection connection) throws SQLException {
     for (Row row : RoundTrip.query(connection, DoctorSql.FOREIGN_LOCKS)) {
       long pid = row.get(DoctorSql.NUMBER);
       add(
@@ -159,7 +159,7 @@ final class Doctor {
     }
   }
 
-  private void connections(Connection connection) throws SQLException {
+  private void checkConnections(Connection connection) throws SQLException {
     Row row = RoundTrip.query(connection, DoctorSql.CONNECTIONS).get(0);
     long used = row.get(DoctorSql.NUMBER);
     long max = row.get(DoctorSql.MAX);
@@ -170,7 +170,7 @@ final class Doctor {
     }
   }
 
-  private void roles(Connection connection) throws SQLException {
+  private void checkRoles(Connection connection) throws SQLException {
     findings.addAll(RoleInspection.missingGrants(connection, rolesExpected));
     Rows roles = RoundTrip.query(connection, DoctorSql.ROLES);
     boolean hasRestrictedRoles =
@@ -188,12 +188,12 @@ final class Doctor {
       }
       if (service.equals(hasRestrictedRoles ? RUNTIME : OWNER)) {
         findings.addAll(new SessionInspection(role, row.get(DoctorSql.NAME)).findings(connection));
-        connectionLimit(role, row.get(DoctorSql.LIMIT));
+        checkConnectionLimit(role, row.get(DoctorSql.LIMIT));
       }
     }
   }
 
-  private void connectionLimit(String role, int limit) {
+  private void checkConnectionLimit(String role, int limit) {
     if (limit >= 0 && limit < MIN_WORKER_CONNECTIONS) {
       add(
           "Role %s is limited to %d connections; a worker needs %d and one more for each attempt."
@@ -202,7 +202,7 @@ final class Doctor {
     }
   }
 
-  private void conflicts(Connection connection) throws SQLException {
+  private void checkConflicts(Connection connection) throws SQLException {
     if (!RoundTrip.query(connection, DoctorSql.ANY_CONFLICT).isEmpty()) {
       add(
           "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
@@ -210,7 +210,7 @@ final class Doctor {
     }
   }
 
-  private void epoch(Connection connection) throws SQLException {
+  private void checkEpoch(Connection connection) throws SQLException {
     for (Row row : RoundTrip.query(connection, DoctorSql.OLD_WORKERS)) {
       add(
           "Worker %s was started before the last epoch rotation and is locked out."

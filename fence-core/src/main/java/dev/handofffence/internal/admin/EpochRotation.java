@@ -39,9 +39,9 @@ final class EpochRotation {
             .set(EpochSql.ACTOR, actor)
             .set(EpochSql.REASON, reason)
             .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
-    Rows after =
+    Rows storeRows =
         OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));
-    StoreCheck.verify(StoreSql.store(after), new StoreIdentity(store.getStoreId(), next));
+    StoreCheck.verify(StoreSql.store(storeRows), new StoreIdentity(store.getStoreId(), next));
 
     return next;
   }

@@ -42,14 +42,14 @@ final class Erasure {
 
   long eraseScope() {
     long erased = 0;
-    UUID after = new UUID(0, 0);
-    while (after != null) {
-      binds.set(RetentionSql.AFTER_WORK, after);
+    UUID lastWorkId = new UUID(0, 0);
+    while (lastWorkId != null) {
+      binds.set(RetentionSql.AFTER_WORK, lastWorkId);
       Row batch =
           call(RetentionSql.ERASE_SCOPE, ERASED_SCOPE.REFUSAL)
               .orElseThrow(() -> new FenceException(Problem.SCOPE_NOT_FOUND));
       erased += batch.get(ERASED_SCOPE.ERASED);
-      after = batch.get(ERASED_SCOPE.LAST_WORK);
+      lastWorkId = batch.get(ERASED_SCOPE.LAST_WORK);
     }
     return erased;
   }

@@ -17,13 +17,13 @@ final class OwnerConnection {
     return INSUFFICIENT_PRIVILEGE.equals(failure.getSQLState());
   }
 
-  static <T> T with(DataSource owner, String operation, SqlFunction<T> use) {
+  static <T> T with(DataSource owner, String operation, SqlFunction<T> action) {
     return AutocommitConnection.with(
         owner,
         operation,
         connection -> {
           try {
-            return use.apply(connection);
+            return action.apply(connection);
           } catch (SQLException e) {
             if (isPermissionDenied(e)) {
               throw SqlFailure.ofNonOwner(operation, e);

@@ -105,12 +105,12 @@ public final class RoleInspection {
     return findings;
   }
 
-  private List<Finding> finding(String predicate, List<String> details, String fix) {
+  private List<Finding> finding(String description, List<String> details, String fix) {
     return details.isEmpty()
         ? List.of()
         : List.of(
             new Finding(
-                "Role %s %s %s.".formatted(role, predicate, String.join(", ", details)), fix));
+                "Role %s %s %s.".formatted(role, description, String.join(", ", details)), fix));
   }
 
   private Set<Grant> required() throws SQLException {

@@ -34,7 +34,7 @@ record SchemaInspection(
 
   private static SchemaInspection of(Connection connection) throws SQLException {
     Set<String> columns = CatalogSql.columns(connection);
-    if (tables().noneMatch(table -> has(columns, table))) {
+    if (tables().noneMatch(table -> hasTable(columns, table))) {
       return unreadable(Problem.SCHEMA_MISSING, List.of());
     }
     List<String> details = new ArrayList<>(missing(columns));
@@ -84,7 +84,7 @@ record SchemaInspection(
   }
 
   private static Stream<String> missing(Set<String> columns, Table<?> table) {
-    if (!has(columns, table)) {
+    if (!hasTable(columns, table)) {
       String kind = table.getTableType().isView() ? "view" : "table";
       return Stream.of(table.getName() + ": the " + kind + " is missing");
     }
@@ -93,7 +93,7 @@ record SchemaInspection(
         .map(field -> table.getName() + ": column " + field.getName() + " is missing");
   }
 
-  private static boolean has(Set<String> columns, Table<?> table) {
+  private static boolean hasTable(Set<String> columns, Table<?> table) {
     return columns.stream().anyMatch(column -> column.startsWith(table.getName() + "."));
   }
 

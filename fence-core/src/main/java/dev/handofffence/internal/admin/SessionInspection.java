@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 final class SessionInspection {
 
   private static final Pattern TIME = Pattern.compile("\\s*([0-9.]+)\\s*([a-z]*)\\s*");
-  private static final Map<String, Double> MILLIS =
+  private static final Map<String, Double> MILLIS_PER_UNIT =
       Map.of("us", 0.001, "s", 1e3, "min", 6e4, "h", 3.6e6, "d", 8.64e7);
 
   private final String role;
@@ -34,15 +34,15 @@ final class SessionInspection {
             .collect(
                 Collectors.toMap(
                     row -> row.get(DoctorSql.NAME), row -> row.get(DoctorSql.SETTING)));
-    long lock = millis(values, "lock_timeout");
-    long statement = millis(values, "statement_timeout");
+    long lockTimeout = millis(values, "lock_timeout");
+    long statementTimeout = millis(values, "statement_timeout");
     List<Finding> findings = new ArrayList<>();
-    if (lock == 0) {
+    if (lockTimeout == 0) {
       findings.add(finding("lock_timeout", "2s", "can wait for a lock indefinitely"));
     }
-    if (statement == 0) {
+    if (statementTimeout == 0) {
       findings.add(finding("statement_timeout", "10s", "can run a statement indefinitely"));
-    } else if (lock >= statement) {
+    } else if (lockTimeout >= statementTimeout) {
       findings.add(
           finding("lock_timeout", "2s", "reach the statement timeout before the lock timeout"));
     }
@@ -79,6 +79,6 @@ final class SessionInspection {
       return 0;
     }
     double amount = Double.parseDouble(time.group(1));
-    return Math.round(amount * MILLIS.getOrDefault(time.group(2), 1.0));
+    return Math.round(amount * MILLIS_PER_UNIT.getOrDefault(time.group(2), 1.0));
   }
 }

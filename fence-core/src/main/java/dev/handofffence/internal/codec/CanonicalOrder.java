@@ -16,7 +16,7 @@ import java.util.function.Function;
  */
 record CanonicalOrder(Function<Object, String> json) {
 
-  private record Entry<T>(String text, T value) {}
+  private record Entry<T>(String sortKey, T value) {}
 
   List<?> of(Set<?> set) {
     return sorted(set, element -> element);
@@ -29,16 +29,16 @@ record CanonicalOrder(Function<Object, String> json) {
     return ordered;
   }
 
-  private <T> List<T> sorted(Collection<? extends T> values, Function<T, Object> orderedBy) {
+  private <T> List<T> sorted(Collection<? extends T> values, Function<T, Object> keyExtractor) {
     return values.stream()
-        .map(value -> new Entry<T>(text(orderedBy.apply(value)), value))
-        .sorted(comparing(Entry::text))
+        .map(value -> new Entry<T>(sortKey(keyExtractor.apply(value)), value))
+        .sorted(comparing(Entry::sortKey))
         .map(Entry::value)
         .toList();
   }
 
   /** Returns a sort key. The prefix keeps other types from colliding with strings. */
-  private String text(Object value) {
+  private String sortKey(Object value) {
     return value instanceof String string ? string : '\0' + json.apply(value);
   }
 }

@@ -40,23 +40,23 @@ final class DeepComparison {
       return null;
     } else if (value == null || copy == null) {
       return CHANGED;
-    } else if (kind(value) != kind(copy)) {
+    } else if (comparisonType(value) != comparisonType(copy)) {
       return " has type %s and would be read back as %s"
           .formatted(value.getClass().getName(), copy.getClass().getName());
     } else if (ancestors.containsKey(value)) {
       return ancestors.get(value) == copy ? null : CHANGED;
     }
     ancestors.put(value, copy);
-    String difference = inContent(value, copy);
+    String difference = compareContent(value, copy);
     if (difference == null && hasOwnFields(value, copy)) {
-      difference = inFields(value, copy);
+      difference = compareFields(value, copy);
     }
     ancestors.remove(value);
     return difference;
   }
 
   /** Returns the type to compare. Decoding may change a collection's implementation class. */
-  private static Class<?> kind(Object value) {
+  private static Class<?> comparisonType(Object value) {
     if (value instanceof Collection) {
       return value instanceof Set ? Set.class : Collection.class;
     } else if (value instanceof Map) {
@@ -79,24 +79,24 @@ final class DeepComparison {
     while (!PayloadFields.isJdk(base)) {
       base = base.getSuperclass();
     }
-    return kind(value) == value.getClass()
+    return comparisonType(value) == value.getClass()
         || (base != Object.class && !Modifier.isAbstract(base.getModifiers()));
   }
 
-  private @Nullable String inContent(Object value, Object copy) throws IllegalAccessException {
+  private @Nullable String compareContent(Object value, Object copy) throws IllegalAccessException {
     if (value instanceof Map<?, ?> map) {
-      return inAnyOrder(entries(map), entries((Map<?, ?>) copy));
+      return compareUnordered(entries(map), entries((Map<?, ?>) copy));
     } else if (value instanceof Set<?> set) {
-      return inAnyOrder(set, (Set<?>) copy);
+      return compareUnordered(set, (Set<?>) copy);
     } else if (value instanceof Collection<?> elements) {
-      return inOrder(elements, (Collection<?>) copy);
+      return compareOrdered(elements, (Collection<?>) copy);
     } else if (value instanceof Object[] array) {
-      return inOrder(Arrays.asList(array), Arrays.asList((Object[]) copy));
+      return compareOrdered(Arrays.asList(array), Arrays.asList((Object[]) copy));
     } else if (value instanceof Optional<?> optional) {
       return difference(optional.orElse(null), ((Optional<?>) copy).orElse(null));
     } else if (value instanceof Map.Entry<?, ?> entry && copy instanceof Map.Entry<?, ?> other) {
-      String inKey = difference(entry.getKey(), other.getKey());
-      return inKey != null ? inKey : difference(entry.getValue(), other.getValue());
+      String keyDifference = difference(entry.getKey(), other.getKey());
+      return keyDifference != null ? keyDifference : difference(entry.getValue(), other.getValue());
     }
     boolean isScalar = value instanceof Enum || PayloadFields.isJdk(value.getClass());
     return isScalar && !Objects.deepEquals(value, copy) ? CHANGED : null;
@@ -106,7 +106,7 @@ final class DeepComparison {
     return map.entrySet().stream().map(entry -> new SimpleEntry<Object, Object>(entry)).toList();
   }
 
-  private @Nullable String inFields(Object value, Object copy) throws IllegalAccessException {
+  private @Nullable String compareFields(Object value, Object copy) throws IllegalAccessException {
     for (Field field : fields.of(value.getClass())) {
       String difference = difference(field.get(value), field.get(copy));
       if (difference != null) {
@@ -116,7 +116,7 @@ final class DeepComparison {
     return null;
   }
 
-  private @Nullable String inOrder(Collection<?> values, Collection<?> copies)
+  private @Nullable String compareOrdered(Collection<?> values, Collection<?> copies)
       throws IllegalAccessException {
     if (values.size() != copies.size()) {
       return CHANGED;
@@ -132,7 +132,7 @@ final class DeepComparison {
   }
 
   /** Pairs elements by hash lookup, and searches only for those without a usable {@code equals}. */
-  private @Nullable String inAnyOrder(Collection<?> values, Collection<?> copies)
+  private @Nullable String compareUnordered(Collection<?> values, Collection<?> copies)
       throws IllegalAccessException {
     if (values.size() != copies.size()) {
       return CHANGED;

@@ -26,14 +26,14 @@ final class Jackson2Beans extends DelegatingDeserializer {
   private final Class<?> valueType;
   private transient volatile @Nullable List<SettableBeanProperty> required;
 
-  Jackson2Beans(JsonDeserializer<?> bean, Class<?> valueType) {
-    super(bean);
+  Jackson2Beans(JsonDeserializer<?> delegate, Class<?> valueType) {
+    super(delegate);
     this.valueType = valueType;
   }
 
   @Override
-  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> bean) {
-    return new Jackson2Beans(bean, valueType);
+  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+    return new Jackson2Beans(delegate, valueType);
   }
 
   @Override
@@ -68,12 +68,12 @@ final class Jackson2Beans extends DelegatingDeserializer {
   private List<SettableBeanProperty> required(DeserializationContext context) {
     List<SettableBeanProperty> properties = required;
     if (properties == null) {
-      var bean = (BeanDeserializerBase) getDelegatee();
+      var delegate = (BeanDeserializerBase) getDelegatee();
       var type = context.constructType(valueType);
       properties =
           context.getConfig().introspect(type).findProperties().stream()
               .filter(Jackson2Beans::isRequired)
-              .map(property -> bean.findProperty(property.getFullName()))
+              .map(property -> delegate.findProperty(property.getFullName()))
               .filter(Objects::nonNull)
               .toList();
       required = properties;

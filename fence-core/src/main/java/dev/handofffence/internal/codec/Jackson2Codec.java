@@ -62,11 +62,10 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
         .withCoercionConfigDefaults(Jackson2Codec::disableCoercion)
         .withCoercionConfig( // a BigDecimal with scale 0 is written as an integer
             BigDecimal.class,
-            integers -> integers.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
+            config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
         .withCoercionConfig( // the empty string is a valid URI and Locale
             LogicalType.OtherScalar,
-            strings ->
-                strings.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
+            config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
         .build();
   }
 
@@ -113,10 +112,10 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
     return failure instanceof JsonMappingException e
         ? e.getPath().stream()
             .map(
-                at ->
-                    at.getFieldName() == null || at.getFrom() instanceof Map
+                reference ->
+                    reference.getFieldName() == null || reference.getFrom() instanceof Map
                         ? "[]"
-                        : "." + at.getFieldName())
+                        : "." + reference.getFieldName())
             .collect(Collectors.joining())
         : "";
   }

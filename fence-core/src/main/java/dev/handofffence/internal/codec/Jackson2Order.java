@@ -54,7 +54,7 @@ final class Jackson2Order extends BeanSerializerModifier {
   }
 
   private static JsonSerializer<?> converting(
-      Function<Object, ?> conversion, JavaType to, @Nullable JsonSerializer<?> serializer) {
+      Function<Object, ?> conversion, JavaType targetType, @Nullable JsonSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {
           @Override
@@ -62,6 +62,6 @@ final class Jackson2Order extends BeanSerializerModifier {
             return conversion.apply(value);
           }
         };
-    return new StdDelegatingSerializer(converter, to, serializer);
+    return new StdDelegatingSerializer(converter, targetType, serializer);
   }
 }

@@ -59,30 +59,31 @@ final class Jackson2Values extends BeanDeserializerModifier {
     }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
-        ? exact(description, deserializer)
+        ? strictIfJdkType(description, deserializer)
         : deserializer;
   }
 
-  private JsonDeserializer<?> exact(BeanDescription description, JsonDeserializer<?> deserializer) {
+  private JsonDeserializer<?> strictIfJdkType(
+      BeanDescription description, JsonDeserializer<?> deserializer) {
     return description.getBeanClass().getName().startsWith("java.")
-        ? new Exact(deserializer, json)
+        ? new StrictDeserializer(deserializer, json)
         : deserializer;
   }
 
-  private static final class Exact extends DelegatingDeserializer {
+  private static final class StrictDeserializer extends DelegatingDeserializer {
 
     @Serial private static final long serialVersionUID = 1L;
 
     private final transient Function<Object, String> json;
 
-    Exact(JsonDeserializer<?> deserializer, Function<Object, String> json) {
+    StrictDeserializer(JsonDeserializer<?> deserializer, Function<Object, String> json) {
       super(deserializer);
       this.json = json;
     }
 
     @Override
     protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> deserializer) {
-      return new Exact(deserializer, json);
+      return new StrictDeserializer(deserializer, json);
     }
 
     /** Skips the check for a property with an explicit {@code JsonFormat}. */
@@ -96,7 +97,7 @@ final class Jackson2Values extends BeanDeserializerModifier {
                   .findPropertyFormat(context.getConfig(), handledType())
                   .equals(JsonFormat.Value.empty())
           ? contextual
-          : ((Exact) contextual).getDelegatee();
+          : ((StrictDeserializer) contextual).getDelegatee();
     }
 
     @Override
@@ -106,9 +107,9 @@ final class Jackson2Values extends BeanDeserializerModifier {
         return super.deserialize(parser, context);
       }
       String text = parser.getText();
-      String read = parser.hasToken(JsonToken.VALUE_STRING) ? json.apply(text) : text;
+      String inputJson = parser.hasToken(JsonToken.VALUE_STRING) ? json.apply(text) : text;
       Object value = super.deserialize(parser, context);
-      return json.apply(value).equals(read)
+      return json.apply(value).equals(inputJson)
           ? value
           : context.reportInputMismatch(this, "The value was written by a field of another type");
     }

@@ -22,14 +22,14 @@ final class Jackson3Beans extends DelegatingDeserializer {
   private final Class<?> valueType;
   private volatile @Nullable List<SettableBeanProperty> required;
 
-  Jackson3Beans(ValueDeserializer<?> bean, Class<?> valueType) {
-    super(bean);
+  Jackson3Beans(ValueDeserializer<?> delegate, Class<?> valueType) {
+    super(delegate);
     this.valueType = valueType;
   }
 
   @Override
-  protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> bean) {
-    return new Jackson3Beans(bean, valueType);
+  protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
+    return new Jackson3Beans(delegate, valueType);
   }
 
   @Override
@@ -64,12 +64,12 @@ final class Jackson3Beans extends DelegatingDeserializer {
   private List<SettableBeanProperty> required(DeserializationContext context) {
     List<SettableBeanProperty> properties = required;
     if (properties == null) {
-      var bean = (BeanDeserializerBase) getDelegatee();
+      var delegate = (BeanDeserializerBase) getDelegatee();
       var type = context.constructType(valueType);
       properties =
           context.introspectBeanDescription(type).findProperties().stream()
               .filter(Jackson3Beans::isRequired)
-              .map(property -> bean.findProperty(property.getFullName()))
+              .map(property -> delegate.findProperty(property.getFullName()))
               .filter(Objects::nonNull)
               .toList();
       required = properties;

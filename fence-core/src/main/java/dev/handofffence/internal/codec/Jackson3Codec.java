@@ -60,10 +60,10 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
         .withCoercionConfigDefaults(Jackson3Codec::disableCoercion)
         .withCoercionConfig(
             BigDecimal.class,
-            integers -> integers.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
+            config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
         .withCoercionConfig(
             LogicalType.OtherScalar,
-            texts -> texts.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
+            config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert))
         .build();
   }
 
@@ -84,7 +84,7 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
   private SimpleModule module() {
     SimpleModule module = new SimpleModule("handoff-fence");
     List.of(Locale.class, Month.class, Year.class, java.sql.Date.class)
-        .forEach(each -> module.addSerializer(each, ToStringSerializer.instance));
+        .forEach(valueType -> module.addSerializer(valueType, ToStringSerializer.instance));
     return module
         .addKeySerializer(Locale.class, new LocaleKey())
         .setSerializerModifier(new Jackson3Order(new CanonicalOrder(this::json)))
@@ -111,10 +111,10 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
     return failure instanceof JacksonException e
         ? e.getPath().stream()
             .map(
-                at ->
-                    at.getPropertyName() == null || at.from() instanceof Map
+                reference ->
+                    reference.getPropertyName() == null || reference.from() instanceof Map
                         ? "[]"
-                        : "." + at.getPropertyName())
+                        : "." + reference.getPropertyName())
             .collect(Collectors.joining())
         : "";
   }

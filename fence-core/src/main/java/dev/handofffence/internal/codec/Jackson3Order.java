@@ -55,7 +55,9 @@ final class Jackson3Order extends ValueSerializerModifier {
 
   @SuppressWarnings("deprecation") // Jackson 3.0, used by Spring Boot 4.0, lacks the replacement
   private static ValueSerializer<?> converting(
-      Function<Object, ?> conversion, JavaType to, @Nullable ValueSerializer<?> serializer) {
+      Function<Object, ?> conversion,
+      JavaType targetType,
+      @Nullable ValueSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {
           @Override
@@ -63,6 +65,6 @@ final class Jackson3Order extends ValueSerializerModifier {
             return conversion.apply(value);
           }
         };
-    return new StdDelegatingSerializer(converter, to, serializer, null);
+    return new StdDelegatingSerializer(converter, targetType, serializer, null);
   }
 }

@@ -62,7 +62,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
     }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
-        ? exact(description, deserializer)
+        ? strictIfJdkType(description, deserializer)
         : deserializer;
   }
 
@@ -73,30 +73,30 @@ final class Jackson3Values extends ValueDeserializerModifier {
       JavaType type,
       BeanDescription.Supplier description,
       ValueDeserializer<?> deserializer) {
-    return exact(description, deserializer);
+    return strictIfJdkType(description, deserializer);
   }
 
-  private ValueDeserializer<?> exact(
+  private ValueDeserializer<?> strictIfJdkType(
       BeanDescription.Supplier description, ValueDeserializer<?> deserializer) {
     return description.getBeanClass().getName().startsWith("java.")
-        ? new Exact(deserializer, json)
+        ? new StrictDeserializer(deserializer, json)
         : deserializer;
   }
 
-  private static final class Exact extends DelegatingDeserializer {
+  private static final class StrictDeserializer extends DelegatingDeserializer {
 
     @Serial private static final long serialVersionUID = 1L;
 
     private final transient Function<Object, String> json;
 
-    Exact(ValueDeserializer<?> deserializer, Function<Object, String> json) {
+    StrictDeserializer(ValueDeserializer<?> deserializer, Function<Object, String> json) {
       super(deserializer);
       this.json = json;
     }
 
     @Override
     protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> deserializer) {
-      return new Exact(deserializer, json);
+      return new StrictDeserializer(deserializer, json);
     }
 
     /** Skips the check for a property with an explicit {@code JsonFormat}. */
@@ -109,7 +109,7 @@ final class Jackson3Values extends ValueDeserializerModifier {
                   .findPropertyFormat(context.getConfig(), handledType())
                   .equals(JsonFormat.Value.empty())
           ? contextual
-          : ((Exact) contextual).getDelegatee();
+          : ((StrictDeserializer) contextual).getDelegatee();
     }
 
     @Override
@@ -118,9 +118,9 @@ final class Jackson3Values extends ValueDeserializerModifier {
         return super.deserialize(parser, context);
       }
       String text = parser.getString();
-      String read = parser.hasToken(JsonToken.VALUE_STRING) ? json.apply(text) : text;
+      String inputJson = parser.hasToken(JsonToken.VALUE_STRING) ? json.apply(text) : text;
       Object value = super.deserialize(parser, context);
-      return json.apply(value).equals(read)
+      return json.apply(value).equals(inputJson)
           ? value
           : context.reportInputMismatch(this, "The value was written by a field of another type");
     }

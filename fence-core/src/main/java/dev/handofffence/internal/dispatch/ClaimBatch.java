@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments) {
 
   /**
-   * The decision of flow control for one partition.
+   * The flow control decision for one partition.
    *
    * @param provider the provider of the contract, or null if it has none
    * @param quota the maximum number of jobs that could be claimed

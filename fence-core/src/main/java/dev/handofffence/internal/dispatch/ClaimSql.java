@@ -140,7 +140,7 @@ final class ClaimSql {
             .offset(inline(0)) // forces one index lookup per row
             .asTable("job");
     return Statement.ofRows(
-        with(LEASED, grant())
+        with(LEASED, insertPermits())
             .select(
                 leased(DISPATCH.SCOPE_KEY),
                 leased(DISPATCH.WORK_ID),
@@ -228,7 +228,7 @@ final class ClaimSql {
     return field("{0}.ctid", SQLDataType.OTHER, row);
   }
 
-  private static CommonTableExpression<?> grant() {
+  private static CommonTableExpression<?> insertPermits() {
     return name("granted")
         .as(
             insertInto(

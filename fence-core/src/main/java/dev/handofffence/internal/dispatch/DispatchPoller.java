@@ -126,18 +126,18 @@ public final class DispatchPoller {
 
   private static PollResult toResult(Rows rows, boolean isComplete) {
     List<Partition> due = new ArrayList<>();
-    double next = Double.POSITIVE_INFINITY;
+    double nextDueIn = Double.POSITIVE_INFINITY;
     for (Row row : rows) {
-      double wait = row.get(PollSql.DUE_IN);
+      double dueIn = row.get(PollSql.DUE_IN);
       if (row.get(PollSql.SUPPORTED)) {
-        if (wait <= 0) {
+        if (dueIn <= 0) {
           due.add(partition(row));
         } else {
-          next = Math.min(next, wait);
+          nextDueIn = Math.min(nextDueIn, dueIn);
         }
       }
     }
-    return new PollResult(due, duration(next), isComplete);
+    return new PollResult(due, duration(nextDueIn), isComplete);
   }
 
   private static @Nullable Duration duration(double seconds) {

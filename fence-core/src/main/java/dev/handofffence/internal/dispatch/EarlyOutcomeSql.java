@@ -43,7 +43,7 @@ final class EarlyOutcomeSql {
     TransitionRowSql job = new TransitionRowSql(locked);
     Condition applied = KIND.eq(inline("applied"));
     Condition rejected = applied.not().and(job.causedBy(Exit.PENDING));
-    Map<String, Field<?>> replaced =
+    Map<String, Field<?>> replacements =
         Map.of(
             TransitionSql.EXIT.getName(),
                 when(rejected, inline(TransitionSql.text(Exit.REJECTED)))
@@ -65,7 +65,8 @@ final class EarlyOutcomeSql {
             select(
                     locked
                         .fieldStream()
-                        .<Field<?>>map(each -> replaced.getOrDefault(each.getName(), each))
+                        .<Field<?>>map(
+                            column -> replacements.getOrDefault(column.getName(), column))
                         .toList())
                 .select(ENTRY, conflict.as(CONFLICT_KIND))
                 .from(locked)

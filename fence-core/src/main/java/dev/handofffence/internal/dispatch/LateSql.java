@@ -82,7 +82,7 @@ final class LateSql {
                 .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
                 .and(WORK.WORK_ID.eq(WORK_ID)));
     return Statement.ofRows(
-        with(OWN_PERMIT, settle(), record())
+        with(OWN_PERMIT, settle(), insertEvent())
             .select(
                 column(OWN_PERMIT, IS_DUPLICATE),
                 coalesce(dispatchState, finalState, inline(TransitionSql.SUCCEEDED)).as(STATE))
@@ -129,7 +129,7 @@ final class LateSql {
                 .returning(PERMIT.WORK_ID));
   }
 
-  private static CommonTableExpression<?> record() {
+  private static CommonTableExpression<?> insertEvent() {
     Select<?> earlier =
         selectOne()
             .from(WORK_EVENT)

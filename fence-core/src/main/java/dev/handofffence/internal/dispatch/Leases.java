@@ -132,7 +132,7 @@ public final class Leases {
     return contracts;
   }
 
-  /** Needs no query in a worker, whose poll has cached the contracts. */
+  /** Usually needs no query, because polling has already cached the contracts. */
   private String[] contractNames(Connection runtime, List<PartitionCursor> cursors)
       throws SQLException {
     List<Long> keys = cursors.stream().map(c -> c.partition().contractKey()).toList();

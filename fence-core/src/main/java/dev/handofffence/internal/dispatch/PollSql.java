@@ -116,7 +116,7 @@ final class PollSql {
             .limit(inline(1))
             .asTable("next");
     Field<Long> contract = column(next, P.CONTRACT_KEY);
-    Field<Instant> first =
+    Field<Instant> firstDueAt =
         field(
             select(P.DUE_AT)
                 .from(P)
@@ -146,7 +146,8 @@ final class PollSql {
                 SCOPE_KEY,
                 RANK,
                 SUPPORTED,
-                Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), first).otherwise(NOW)).as(DUE_IN))
+                Times.secondsBetween(NOW, when(LAST_DUE.gt(NOW), firstDueAt).otherwise(NOW))
+                    .as(DUE_IN))
             .from(PART)
             .where(NUMBER.gt(inline(0))));
   }

@@ -37,14 +37,14 @@ final class PreambleSql {
 
   private PreambleSql() {}
 
-  private static Statement enter(Field<?>... more) {
-    List<SelectFieldOrAsterisk> first = new ArrayList<>();
-    first.add(StoreSql.EPOCH_LOCK);
-    first.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
-    first.addAll(StoreSql.plansByKeys());
-    first.addAll(List.of(more));
-    first.add(ServerSql.CHECK);
-    return Statement.of(select(first));
+  private static Statement enter(Field<?>... extraFields) {
+    List<SelectFieldOrAsterisk> fields = new ArrayList<>();
+    fields.add(StoreSql.EPOCH_LOCK);
+    fields.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
+    fields.addAll(StoreSql.plansByKeys());
+    fields.addAll(List.of(extraFields));
+    fields.add(ServerSql.CHECK);
+    return Statement.of(select(fields));
   }
 
   /** Binds the store identity and the scopes that the transaction may access. */

@@ -131,14 +131,14 @@ final class SettleSql {
   }
 
   private static List<Field<?>> reported() {
-    Field<Instant> delayed = Times.plusMicros(CLOCK, DELAY.field());
-    Field<Instant> notBefore = coalesce(when(REFERENCE.field().isNull(), delayed), ROW.NOT_BEFORE);
+    Field<Instant> delayEnd = Times.plusMicros(CLOCK, DELAY.field());
+    Field<Instant> notBefore = coalesce(when(REFERENCE.field().isNull(), delayEnd), ROW.NOT_BEFORE);
     return List.of(
         EXIT.field(),
         CODE.field(),
         RESULT.field(),
         REFERENCE.field(),
-        delayed.as(TransitionSql.PENDING_UNTIL),
+        delayEnd.as(TransitionSql.PENDING_UNTIL),
         notBefore.as(ROW.NOT_BEFORE));
   }
 

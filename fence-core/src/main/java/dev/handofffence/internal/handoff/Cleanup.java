@@ -60,8 +60,9 @@ final class Cleanup {
       started = true;
       startedAt = now;
     }
-    long left = TIMEOUT_NANOS - (now - startedAt);
-    return Math.max(1, Math.toIntExact(NANOSECONDS.toMillis(left))); // 0 disables the timeout
+    long remainingNanos = TIMEOUT_NANOS - (now - startedAt);
+    return Math.max(
+        1, Math.toIntExact(NANOSECONDS.toMillis(remainingNanos))); // 0 disables the timeout
   }
 
   <T> T query(Query<T> statements) {

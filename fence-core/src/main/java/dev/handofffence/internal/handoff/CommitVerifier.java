@@ -73,7 +73,7 @@ public final class CommitVerifier {
 
   private TransactionOutcome outcome(Connection connection, Claim claim, HandoffDecision handoff)
       throws SQLException {
-    Optional<TransactionOutcome> recorded = recorded(connection, claim, handoff);
+    Optional<TransactionOutcome> recorded = recordedOutcome(connection, claim, handoff);
     if (recorded.isPresent()) {
       return recorded.get();
     }
@@ -84,7 +84,8 @@ public final class CommitVerifier {
     }
     return switch (String.valueOf(status(connection, handoff))) {
       // It committed just now, was rolled back to a savepoint, or its id was reused after a crash.
-      case "committed" -> recorded(connection, claim, handoff).orElse(TransactionOutcome.ABORTED);
+      case "committed" ->
+          recordedOutcome(connection, claim, handoff).orElse(TransactionOutcome.ABORTED);
       case "aborted" -> TransactionOutcome.ABORTED;
       case "in progress" -> TransactionOutcome.IN_PROGRESS;
       default -> TransactionOutcome.UNKNOWN;
@@ -92,7 +93,7 @@ public final class CommitVerifier {
   }
 
   /** A settled permit means that the claim has ended, so the handoff no longer allows a send. */
-  private Optional<TransactionOutcome> recorded(
+  private Optional<TransactionOutcome> recordedOutcome(
       Connection connection, Claim claim, HandoffDecision handoff) throws SQLException {
     try {
       return TransactionOutcomeSql.verify(connection, store, claim, handoff.handoffId())

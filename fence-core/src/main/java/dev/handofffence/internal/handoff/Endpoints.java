@@ -25,9 +25,9 @@ final class Endpoints {
 
   private boolean discovered;
 
-  Endpoints(DataSource runtime, Set<Endpoint> added) {
+  Endpoints(DataSource runtime, Set<Endpoint> additional) {
     this.runtime = runtime;
-    this.allowed = new HashSet<>(added);
+    this.allowed = new HashSet<>(additional);
   }
 
   /**

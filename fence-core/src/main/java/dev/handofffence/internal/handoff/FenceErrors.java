@@ -49,7 +49,7 @@ final class FenceErrors {
     };
   }
 
-  static HandoffCleanupException unknownState(String what, @Nullable Throwable cause) {
-    return new HandoffCleanupException(what, cause);
+  static HandoffCleanupException unknownState(String detail, @Nullable Throwable cause) {
+    return new HandoffCleanupException(detail, cause);
   }
 }

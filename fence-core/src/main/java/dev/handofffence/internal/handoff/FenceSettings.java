@@ -19,10 +19,10 @@ public final class FenceSettings {
    * Creates settings with default timeouts.
    *
    * @param runtime the queue's data source, whose endpoints are always allowed
-   * @param added other endpoints of the same database, such as a connection pooler
+   * @param additional other endpoints of the same database, such as a connection pooler
    */
-  public static FenceSettings of(DataSource runtime, Set<Endpoint> added) {
-    return new FenceSettings(new Endpoints(runtime, added), HandoffTimeouts.UNSET);
+  public static FenceSettings of(DataSource runtime, Set<Endpoint> additional) {
+    return new FenceSettings(new Endpoints(runtime, additional), HandoffTimeouts.UNSET);
   }
 
   public FenceSettings withTimeouts(HandoffTimeouts configured) {

@@ -149,7 +149,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
 
   /** Carries the callback's result out of the transaction. */
   private static final class ResultHolder<T> {
-    CallbackResult<T> returned = CallbackResult.denied();
+    CallbackResult<T> result = CallbackResult.denied();
   }
 
   /** Either the value to send or, if nothing may be sent, the exit to return. */
@@ -172,7 +172,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
       ResultHolder<T> holder = new ResultHolder<>();
       HandoffResult result = handOff(holder);
       attempt.invocation.fence().requireCommitted(result); // after the connection was released
-      return new Decision<>("prepared", holder.returned.value, null);
+      return new Decision<>("prepared", holder.result.value, null);
     } catch (NotPreparedException e) {
       return e.refusal == null
           ? new Decision<>("denied", null, denied)
@@ -192,11 +192,11 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
   private HandoffResult handOff(ResultHolder<T> holder) {
     HandoffCallback<RuntimeException> callback =
         (configuration, token) -> {
-          holder.returned = action.run(configuration.dsl());
+          holder.result = action.run(configuration.dsl());
           attempt.transactions.flush(configuration); // before the final checks
-          return holder.returned.approved;
+          return holder.result.approved;
         };
-    InvocationFence fence = attempt.invocation.ownFence();
+    InvocationFence fence = attempt.invocation.internalFence();
     TransactionOwner owner =
         attempt.transactions instanceof OwnTransactions
             ? TransactionOwner.LIBRARY

@@ -20,16 +20,16 @@ final class HandoffCall<X extends Exception> {
     boolean run() throws X;
   }
 
-  private final HandoffContext call;
+  private final HandoffContext context;
   private final Callback<X> callback;
 
-  HandoffCall(HandoffContext call, Callback<X> callback) {
-    this.call = call;
+  HandoffCall(HandoffContext context, Callback<X> callback) {
+    this.context = context;
     this.callback = callback;
   }
 
   OperationResult<HandoffResult> run() throws X {
-    CancellationToken.Registration registration = call.token().onCancel(call.guard()::cancel);
+    CancellationToken.Registration registration = context.token().onCancel(context.guard()::cancel);
     try {
       return decide();
     } finally {
@@ -38,13 +38,13 @@ final class HandoffCall<X extends Exception> {
   }
 
   private OperationResult<HandoffResult> decide() throws X {
-    OperationResult<EntryState> entry = new HandoffEntry(call).enter();
+    OperationResult<EntryState> entry = new HandoffEntry(context).enter();
     if (entry instanceof OperationResult.Failure<EntryState> refusal) {
       return OperationResult.failure(refusal.problem());
     }
     EntryState entryState = entry.orElseThrow();
-    call.warn(entryState);
-    HandoffExit exit = new HandoffExit(call, entryState.session());
+    context.warn(entryState);
+    HandoffExit exit = new HandoffExit(context, entryState.session());
     boolean prepared = runCallback(exit);
     Optional<Problem> lateRefusal = exit.decide(prepared);
     return lateRefusal
@@ -57,11 +57,11 @@ final class HandoffCall<X extends Exception> {
     try {
       return callback.run();
     } catch (Throwable thrown) {
-      call.guard().exit();
+      context.guard().exit();
       exit.restoreAfter(thrown);
       throw thrown;
     } finally {
-      call.guard().exit();
+      context.guard().exit();
     }
   }
 
@@ -69,13 +69,14 @@ final class HandoffCall<X extends Exception> {
   private void enterCallback() {
     boolean entered;
     try {
-      entered = call.guard().enter(call.transaction().driverConnection());
+      entered = context.guard().enter(context.transaction().driverConnection());
     } catch (SQLException e) {
-      throw call.cleanup()
+      throw context
+          .cleanup()
           .afterFailure(FenceErrors.statementFailed(e), HandoffExitSql::rollbackCall);
     }
     if (!entered) {
-      throw call.cleanup().canceled(null, HandoffExitSql::rollbackCall);
+      throw context.cleanup().canceled(null, HandoffExitSql::rollbackCall);
     }
   }
 
@@ -83,8 +84,8 @@ final class HandoffCall<X extends Exception> {
 
     return new HandoffDecision(
         prepared,
-        call.handoffId(),
+        context.handoffId(),
         entryState.session().transactionId(),
-        prepared && call.isLibraryManaged());
+        prepared && context.isLibraryManaged());
   }
 }

@@ -25,10 +25,10 @@ final class HandoffEntry {
   /** SQLSTATEs of a database whose schema was never migrated. */
   private static final Set<String> UNDEFINED_TABLE_OR_SCHEMA = Set.of("42P01", "3F000");
 
-  private final HandoffContext call;
+  private final HandoffContext context;
 
-  HandoffEntry(HandoffContext call) {
-    this.call = call;
+  HandoffEntry(HandoffContext context) {
+    this.context = context;
   }
 
   /**
@@ -43,29 +43,32 @@ final class HandoffEntry {
     try {
       entryState = Uninterrupted.send(this::send);
     } catch (SQLException e) {
-      return failed(e);
+      return handleFailure(e);
     } catch (CancellationException neverSent) {
       throw FenceErrors.canceled(null);
     } catch (RuntimeException e) {
-      throw call.cleanup().afterFailure(e, HandoffExitSql::rollbackCall);
+      throw context.cleanup().afterFailure(e, HandoffExitSql::rollbackCall);
     }
     return evaluate(entryState);
   }
 
   private EntryState send() throws SQLException {
-    Invocation invocation = call.invocation();
-    return HandoffEntrySql.enter(call, invocation.claim(), invocation.store());
+    Invocation invocation = context.invocation();
+    return HandoffEntrySql.enter(context, invocation.claim(), invocation.store());
   }
 
   private OperationResult<EntryState> evaluate(EntryState entryState) {
-    if (call.token().isCancelled()) {
-      throw call.cleanup().canceled(null, HandoffExitSql::rollbackCall);
+    if (context.token().isCancelled()) {
+      throw context.cleanup().canceled(null, HandoffExitSql::rollbackCall);
     }
     if (!entryState.hasScope()) {
       Optional<Problem> storeProblem =
-          call.cleanup()
+          context
+              .cleanup()
               .query(
-                  c -> StoreCheck.problem(HandoffExitSql.readStore(c), call.invocation().store()));
+                  c ->
+                      StoreCheck.problem(
+                          HandoffExitSql.readStore(c), context.invocation().store()));
       return refuse(storeProblem.orElse(Problem.SCOPE_NOT_FOUND));
     }
     RowRefusal rowRefusal = entryState.refusal();
@@ -79,42 +82,44 @@ final class HandoffEntry {
   }
 
   private OperationResult<EntryState> refuse(Problem problem) {
-    call.cleanup().run(HandoffExitSql::rollbackCall);
+    context.cleanup().run(HandoffExitSql::rollbackCall);
     return OperationResult.failure(problem);
   }
 
   /** Distinguishes a missing row from one that a broken row-level security policy cannot lock. */
   private OperationResult<EntryState> refuseMissingRow(RowRefusal refusal) {
     boolean isVisible =
-        call.cleanup().query(c -> HandoffExitSql.isVisible(c, refusal, call.invocation().claim()));
+        context
+            .cleanup()
+            .query(c -> HandoffExitSql.isVisible(c, refusal, context.invocation().claim()));
     return refuse(isVisible ? Problem.SCHEMA_INCONSISTENT : refusal.problem());
   }
 
   /** Determines why the server rejected the transaction. */
-  private RuntimeException unusable() {
-    if (!call.owner().needsSavepoints()) {
+  private RuntimeException unusableTransaction() {
+    if (!context.owner().needsSavepoints()) {
       return CallersTransaction.required("the transaction is read-only or not READ COMMITTED");
     }
     return CallersTransaction.required(
-        call.cleanup().query(HandoffExitSql::rollbackAndCheckReadOnly)
+        context.cleanup().query(HandoffExitSql::rollbackAndCheckReadOnly)
             ? "the server or the transaction is read-only: connect to the primary"
             : "the transaction is not READ COMMITTED");
   }
 
-  private OperationResult<EntryState> failed(SQLException e) {
+  private OperationResult<EntryState> handleFailure(SQLException e) {
     String state = String.valueOf(e.getSQLState());
     if (UNUSABLE_TRANSACTION.contains(state)) {
-      throw unusable();
+      throw unusableTransaction();
     }
-    if (call.token().isCancelled()) {
-      throw call.cleanup().canceled(e, HandoffExitSql::rollbackCall);
+    if (context.token().isCancelled()) {
+      throw context.cleanup().canceled(e, HandoffExitSql::rollbackCall);
     }
     DataAccessException failure = FenceErrors.statementFailed(e);
     if (!UNDEFINED_TABLE_OR_SCHEMA.contains(state)) {
-      throw call.cleanup().afterFailure(failure, HandoffExitSql::rollbackCall);
+      throw context.cleanup().afterFailure(failure, HandoffExitSql::rollbackCall);
     }
-    if (!call.owner().needsSavepoints()
-        || call.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {
+    if (!context.owner().needsSavepoints()
+        || context.cleanup().query(HandoffExitSql::rollbackAndCheckSchemaMissing)) {
       return OperationResult.failure(Problem.SCHEMA_MISSING);
     }
     throw failure;

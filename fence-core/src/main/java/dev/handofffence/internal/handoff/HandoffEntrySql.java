@@ -112,19 +112,19 @@ final class HandoffEntrySql {
    * Executes the round trip. Locks are held until the transaction ends or {@link
    * HandoffExitSql#rollbackCall} is called.
    */
-  static EntryState enter(HandoffContext call, Claim claim, StoreIdentity store)
+  static EntryState enter(HandoffContext context, Claim claim, StoreIdentity store)
       throws SQLException {
     Binds binds =
         StoreSql.bind(HandoffRowsSql.bind(claim), store)
             .set(SCOPES, scopes(claim))
-            .set(HandoffRowsSql.HANDOFF_ID, call.handoffId())
-            .set(MARK, call.mark());
-    Script entry = call.owner().needsSavepoints() ? CALLER_ENTRY : NEW_TRANSACTION_ENTRY;
+            .set(HandoffRowsSql.HANDOFF_ID, context.handoffId())
+            .set(MARK, context.mark());
+    Script entry = context.owner().needsSavepoints() ? CALLER_ENTRY : NEW_TRANSACTION_ENTRY;
     return entryState(
-        call.owner(),
+        context.owner(),
         new RoundTrip()
-            .add(entry, HandoffTimeoutsSql.bind(binds, call.invocation().settings().timeouts()))
-            .executePrepared(call.transaction().session(), call.guard()));
+            .add(entry, HandoffTimeoutsSql.bind(binds, context.invocation().settings().timeouts()))
+            .executePrepared(context.transaction().session(), context.guard()));
   }
 
   /** Returns the value of {@code durable.scopes} for the claim's scope. */

@@ -22,14 +22,14 @@ final class HandoffExit {
   private static final String TRANSACTION_ABORTED = "25P02";
   private static final String NO_SUCH_SAVEPOINT = "3B001";
 
-  private final HandoffContext call;
+  private final HandoffContext context;
   private final HandoffSession prior;
   private final Binds binds;
 
-  HandoffExit(HandoffContext call, HandoffSession prior) {
-    this.call = call;
+  HandoffExit(HandoffContext context, HandoffSession prior) {
+    this.context = context;
     this.prior = prior;
-    this.binds = HandoffExitSql.bind(call.invocation().claim(), prior, call.mark());
+    this.binds = HandoffExitSql.bind(context.invocation().claim(), prior, context.mark());
   }
 
   /**
@@ -41,24 +41,24 @@ final class HandoffExit {
    */
   Optional<Problem> decide(boolean prepared) {
     requireSameConnection();
-    if (!call.invocation().isLive()) {
-      call.cleanup().run(this::undo);
+    if (!context.invocation().isLive()) {
+      context.cleanup().run(this::undo);
       return Optional.of(Problem.NO_LIVE_INVOCATION);
     }
-    if (call.token().isCancelled()) {
-      throw call.cleanup().canceled(null, this::rollbackCall);
+    if (context.token().isCancelled()) {
+      throw context.cleanup().canceled(null, this::rollbackCall);
     }
     try {
-      if (prepared && call.isLibraryManaged()) {
+      if (prepared && context.isLibraryManaged()) {
         Uninterrupted.send(this::checkAndCommit);
       } else {
-        call.cleanup().send(c -> HandoffExitSql.check(c, binds, call.owner(), prepared));
+        context.cleanup().send(c -> HandoffExitSql.check(c, binds, context.owner(), prepared));
       }
       return Optional.empty();
     } catch (SQLException e) {
-      return failed(e);
+      return handleFailure(e);
     } catch (RuntimeException e) {
-      throw call.cleanup().afterFailure(e, this::undo);
+      throw context.cleanup().afterFailure(e, this::undo);
     }
   }
 
@@ -68,10 +68,10 @@ final class HandoffExit {
    * @throws CancellationException if the token is canceled; the callback's exception is suppressed
    */
   void restoreAfter(Throwable thrown) {
-    if (call.token().isCancelled()) {
-      throw call.cleanup().canceled(thrown, this::rollbackCall);
+    if (context.token().isCancelled()) {
+      throw context.cleanup().canceled(thrown, this::rollbackCall);
     }
-    call.cleanup().afterFailure(thrown, this::undo);
+    context.cleanup().afterFailure(thrown, this::undo);
   }
 
   private void undo(SqlSession session) throws SQLException {
@@ -86,9 +86,9 @@ final class HandoffExit {
     boolean same;
     try {
       same =
-          !call.connection().isClosed()
-              && !call.connection().getAutoCommit()
-              && call.transaction().isPinned();
+          !context.connection().isClosed()
+              && !context.connection().getAutoCommit()
+              && context.transaction().isPinned();
     } catch (SQLException | RuntimeException e) {
       throw FenceErrors.unknownState("The callback left a connection that cannot be used", e);
     }
@@ -100,50 +100,52 @@ final class HandoffExit {
 
   /** A commit can block on a synchronous standby, so the token bounds it instead of a timeout. */
   private boolean checkAndCommit() throws SQLException {
-    HandoffExitSql.checkAndCommit(call.transaction().session(), binds, call.guard());
+    HandoffExitSql.checkAndCommit(context.transaction().session(), binds, context.guard());
     return true;
   }
 
-  private Optional<Problem> failed(SQLException e) {
-    if (call.isLibraryManaged() && call.transaction().isIdle()) {
+  private Optional<Problem> handleFailure(SQLException e) {
+    if (context.isLibraryManaged() && context.transaction().isIdle()) {
       throw FenceErrors.statementFailed(e); // COMMIT failed, e.g. on a deferred constraint
     }
-    if (call.token().isCancelled()) {
-      throw call.cleanup().canceled(e, this::rollbackCall);
+    if (context.token().isCancelled()) {
+      throw context.cleanup().canceled(e, this::rollbackCall);
     }
     String state = String.valueOf(e.getSQLState());
     if (state.equals(NO_SUCH_SAVEPOINT)) {
       throw FenceErrors.endedByCallback(e); // the transaction stays aborted
     }
     if (state.equals(TRANSACTION_ABORTED)) {
-      throw call.cleanup().beforeThrowing(Violations.swallowedError(e), this::undo);
+      throw context.cleanup().beforeThrowing(Violations.swallowedError(e), this::undo);
     }
     requireUnchanged(sessionAfter(e));
     if (state.equals(DIVISION_BY_ZERO)) {
-      return Optional.of(call.cleanup().query(c -> HandoffExitSql.refuse(c, binds, call.owner())));
+      return Optional.of(
+          context.cleanup().query(c -> HandoffExitSql.refuse(c, binds, context.owner())));
     }
-    throw call.cleanup().afterFailure(FenceErrors.statementFailed(e), this::undo);
+    throw context.cleanup().afterFailure(FenceErrors.statementFailed(e), this::undo);
   }
 
   /** Returns the session as the callback left it. */
   private HandoffSession sessionAfter(SQLException failure) {
     try {
-      return call.cleanup().send(HandoffExitSql::readSession);
+      return context.cleanup().send(HandoffExitSql::readSession);
     } catch (SQLException | RuntimeException e) {
-      HandoffCleanupException lost = FenceErrors.notRestored(failure);
-      lost.addSuppressed(e);
-      throw lost;
+      HandoffCleanupException cleanupFailure = FenceErrors.notRestored(failure);
+      cleanupFailure.addSuppressed(e);
+      throw cleanupFailure;
     }
   }
 
   private void requireUnchanged(HandoffSession after) {
     if (after.transactionId() != prior.transactionId()) {
-      throw call.cleanup().afterFailure(FenceErrors.endedByCallback(null), this::undo);
+      throw context.cleanup().afterFailure(FenceErrors.endedByCallback(null), this::undo);
     }
     Optional<HandoffViolationException> violation =
-        Violations.of(prior, after, HandoffEntrySql.scopes(call.invocation().claim()), call.mark());
+        Violations.of(
+            prior, after, HandoffEntrySql.scopes(context.invocation().claim()), context.mark());
     if (violation.isPresent()) {
-      throw call.cleanup().beforeThrowing(violation.get(), this::undo);
+      throw context.cleanup().beforeThrowing(violation.get(), this::undo);
     }
   }
 }

@@ -240,7 +240,7 @@ final class HandoffExitSql {
     send(session, UNDO, binds);
   }
 
-  /** Rolls back the callback and returns whether the lease or the deadline expired. */
+  /** Rolls back the callback and returns the reason: an expired lease or a passed deadline. */
   static Problem refuse(SqlSession session, Binds binds, TransactionOwner owner)
       throws SQLException {
     Script script = owner.needsSavepoints() ? REFUSE : Script.of(READ_TIME_REFUSAL);
@@ -282,13 +282,14 @@ final class HandoffExitSql {
   }
 
   /** Returns whether a row that could not be locked is visible. */
-  static boolean isVisible(SqlSession session, RowRefusal absent, Claim claim) throws SQLException {
-    Row seen =
+  static boolean isVisible(SqlSession session, RowRefusal refusal, Claim claim)
+      throws SQLException {
+    Row visibility =
         send(session, Script.of(READ_VISIBILITY), HandoffRowsSql.keys(claim))
             .of(READ_VISIBILITY)
             .single();
-    return seen.get(
-        switch (absent) {
+    return visibility.get(
+        switch (refusal) {
           case WORK_NOT_FOUND -> WORK_IS_VISIBLE;
           case DISPATCH_ABSENT -> DISPATCH_IS_VISIBLE;
           default -> PERMIT_IS_VISIBLE;

@@ -20,11 +20,11 @@ public record HandoffTimeouts(
     requireInRange("handoffLockTimeout", lock);
     requireInRange("handoffStatementTimeout", statement);
     requireInRange("handoffIdleTimeout", idle);
-    Duration limit = statement == null ? DEFAULT_STATEMENT : statement;
-    if (lock != null && lock.compareTo(limit) >= 0) {
+    Duration statementTimeout = statement == null ? DEFAULT_STATEMENT : statement;
+    if (lock != null && lock.compareTo(statementTimeout) >= 0) {
       throw Arguments.invalid(
           "handoffLockTimeout must be less than handoffStatementTimeout (%s), but was %s"
-              .formatted(Arguments.format(limit), Arguments.format(lock)));
+              .formatted(Arguments.format(statementTimeout), Arguments.format(lock)));
     }
   }
 

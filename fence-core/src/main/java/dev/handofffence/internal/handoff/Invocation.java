@@ -68,7 +68,7 @@ public final class Invocation {
   }
 
   /** Returns the fence's implementation type, for library-managed transactions. */
-  InvocationFence ownFence() {
+  InvocationFence internalFence() {
     return fence;
   }
 
@@ -115,11 +115,11 @@ public final class Invocation {
     return committed || (prepared && verifier.mayHaveCommitted(claim));
   }
 
-  void committed() {
+  void markCommitted() {
     committed = true;
   }
 
-  void prepared() {
+  void markPrepared() {
     prepared = true;
     if (!sent) {
       observed = null; // a new handoff supersedes a refused one

@@ -89,7 +89,7 @@ final class InvocationFence implements HandoffFence {
     if (!decision.isCommitted()) {
       invocation.verifier().requireCommitted(invocation.claim(), decision);
     }
-    invocation.committed();
+    invocation.markCommitted();
     if (!invocation.maySend()) {
       throw new CancellationException(
           "The handoff committed, but the attempt was canceled, timed out or lost its lease. Do not call the provider.");
@@ -141,7 +141,7 @@ final class InvocationFence implements HandoffFence {
               ThreadLocalRandom.current().nextLong());
       OperationResult<HandoffResult> result = new HandoffCall<>(context, callback).run();
       if (result.isSuccess() && result.orElseThrow().handoffPrepared()) {
-        invocation.prepared();
+        invocation.markPrepared();
       }
       return result;
     }

@@ -24,19 +24,19 @@ final class TransactionCheck {
   static void check(BorrowedConnection transaction, FenceSettings settings) throws SQLException {
     Connection connection = transaction.connection();
     CallersTransaction.require(connection);
-    refuse(
+    rejectIf(
         !connection.isWrapperFor(BaseConnection.class),
         "the connection does not unwrap to a pgjdbc connection");
     checkDriver(connection, transaction.driverConnection());
-    refuse(
+    rejectIf(
         connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED,
         "an earlier error has aborted the transaction");
-    refuse(!transaction.isPinned(), "the Configuration yields another connection each time");
+    rejectIf(!transaction.isPinned(), "the Configuration yields another connection each time");
     settings.endpoints().require(connection);
   }
 
   private static void checkDriver(Connection connection, PGConnection driver) throws SQLException {
-    refuse(
+    rejectIf(
         driver.getAutosave() != AutoSave.NEVER
             && !supportsAutosave(connection.getMetaData().getDriverVersion()),
         "autosave requires pgjdbc 42.7.10 or later");
@@ -50,9 +50,9 @@ final class TransactionCheck {
     }
   }
 
-  private static void refuse(boolean unusable, String observed) {
+  private static void rejectIf(boolean unusable, String detail) {
     if (unusable) {
-      throw CallersTransaction.required(observed);
+      throw CallersTransaction.required(detail);
     }
   }
 }

@@ -33,7 +33,7 @@ final class Violations {
         : Optional.of(violation("rolled back to a savepoint of the fence", null));
   }
 
-  private static HandoffViolationException violation(String what, @Nullable Throwable cause) {
-    return new HandoffViolationException("the callback " + what, cause);
+  private static HandoffViolationException violation(String detail, @Nullable Throwable cause) {
+    return new HandoffViolationException("the callback " + detail, cause);
   }
 }

@@ -30,7 +30,7 @@ public final class AutocommitConnection {
    *     is unsupported; DUR103 if the connection fails or the server is too old
    * @throws org.jooq.exception.DataAccessException for any other database error
    */
-  public static <T> T with(DataSource source, String operation, SqlFunction<T> use) {
+  public static <T> T with(DataSource source, String operation, SqlFunction<T> action) {
     return withAnyIsolation(
         source,
         operation,
@@ -38,7 +38,7 @@ public final class AutocommitConnection {
           if (!IsolationLevel.isReadCommitted(connection)) {
             throw CallersTransaction.required("the isolation level is not read committed");
           }
-          return use.apply(connection);
+          return action.apply(connection);
         });
   }
 
@@ -46,7 +46,7 @@ public final class AutocommitConnection {
    * Like {@link #with}, but saves the round trip that checks the isolation level. Use it for
    * statements that check it themselves or do not depend on it.
    */
-  public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> use) {
+  public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> action) {
     Connection connection = open(source);
     boolean isAutocommit = true;
     try {
@@ -57,11 +57,11 @@ public final class AutocommitConnection {
         requireNoPendingWrites(connection);
         connection.setAutoCommit(true);
       }
-      return use.apply(connection);
+      return action.apply(connection);
     } catch (SQLException e) {
       throw failure(connection, operation, e);
     } catch (Error e) {
-      StoreConnection.abandon(connection);
+      StoreConnection.abort(connection);
       throw e;
     } finally {
       if (!isAutocommit) {

@@ -16,14 +16,14 @@ public final class CallersTransaction {
   private CallersTransaction() {}
 
   /** Runs a function with the connection of a jOOQ transaction. */
-  public static <T> T use(Configuration transaction, SqlFunction<T> use) throws SQLException {
+  public static <T> T use(Configuration transaction, SqlFunction<T> action) throws SQLException {
     ConnectionProvider provider = transaction.connectionProvider();
     Connection connection = provider.acquire();
     if (connection == null) {
       throw required("the Configuration has no connection");
     }
     try {
-      return use.apply(connection);
+      return action.apply(connection);
     } finally {
       provider.release(connection);
     }
@@ -35,15 +35,15 @@ public final class CallersTransaction {
    */
   public static boolean isPinned(Configuration configuration, Connection acquired)
       throws SQLException {
-    Connection again = configuration.connectionProvider().acquire();
-    if (again == null) {
+    Connection second = configuration.connectionProvider().acquire();
+    if (second == null) {
       return false;
     }
     try {
-      return again == acquired
-          || again.unwrap(PGConnection.class) == acquired.unwrap(PGConnection.class);
+      return second == acquired
+          || second.unwrap(PGConnection.class) == acquired.unwrap(PGConnection.class);
     } finally {
-      configuration.connectionProvider().release(again);
+      configuration.connectionProvider().release(second);
     }
   }
 

@@ -54,7 +54,10 @@ public enum FailureKind {
     return Optional.ofNullable(problem);
   }
 
-  /** Returns whether a single row may have failed the batch, so that the others could succeed. */
+  /**
+   * Returns whether one row may have caused the batch to fail. If so, the other rows can be
+   * retried.
+   */
   public boolean mayConcernOneRow() {
     return this == NOT_GRANTED || this == OTHER;
   }

@@ -35,8 +35,8 @@ public final class StoreConnection implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock(true);
   private volatile @Nullable Connection connection;
   private boolean wasAutoCommit;
-  private int networkTimeout;
-  private long usedAt;
+  private int originalNetworkTimeout;
+  private long lastUsedAt;
 
   public StoreConnection(DataSource source) {
     this(source, System::nanoTime);
@@ -58,12 +58,12 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   private void openAndValidate() throws SQLException {
-    Connection open = use();
-    if (clock.getAsLong() - usedAt > IDLE_NANOS
+    Connection current = getOrConnect();
+    if (clock.getAsLong() - lastUsedAt > IDLE_NANOS
         && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
-      abandon(open);
+      abort(current);
       close();
-      use();
+      getOrConnect();
     }
   }
 
@@ -114,18 +114,18 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   private <T> T send(Duration timeout, SqlFunction<T> statements) throws SQLException {
-    Connection open = use();
-    usedAt = clock.getAsLong();
+    Connection current = getOrConnect();
+    lastUsedAt = clock.getAsLong();
     try {
-      open.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
-      return statements.apply(open);
+      current.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
+      return statements.apply(current);
     } catch (SQLException | RuntimeException failure) {
       if (FailureKind.of(failure).lostConnection()) {
         close();
       }
       throw failure;
     } catch (Error failure) {
-      abandon(open);
+      abort(current);
       close();
       throw failure;
     }
@@ -135,7 +135,7 @@ public final class StoreConnection implements AutoCloseable {
    * Aborts a connection after an {@link Error}, so that the next borrower cannot receive unread
    * responses.
    */
-  static void abandon(Connection connection) {
+  static void abort(Connection connection) {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
@@ -151,7 +151,7 @@ public final class StoreConnection implements AutoCloseable {
             .unwrap(PGConnection.class)
             .cancelQuery(); // a blocked backend does not detect a closed socket
       } finally {
-        abandon(connection);
+        abort(connection);
       }
     } catch (SQLException | RuntimeException e) {
       // Pools fail to reset an aborted connection, and discard it.
@@ -163,31 +163,31 @@ public final class StoreConnection implements AutoCloseable {
   public void close() {
     lock.lock();
     try {
-      Connection open = connection;
+      Connection current = connection;
       connection = null;
-      if (open != null) {
-        restoreAndClose(open);
+      if (current != null) {
+        restoreAndClose(current);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private Connection use() throws SQLException {
-    Connection open = connection;
-    if (open == null) {
-      open = requireUsable(connect());
-      usedAt = clock.getAsLong();
-      connection = open;
+  private Connection getOrConnect() throws SQLException {
+    Connection current = connection;
+    if (current == null) {
+      current = requireUsable(connect());
+      lastUsedAt = clock.getAsLong();
+      connection = current;
     }
-    return open;
+    return current;
   }
 
   private Connection requireUsable(Connection opened) throws SQLException {
     boolean isUsable = false;
     try {
       wasAutoCommit = opened.getAutoCommit();
-      networkTimeout = opened.getNetworkTimeout();
+      originalNetworkTimeout = opened.getNetworkTimeout();
       opened.setNetworkTimeout(Runnable::run, Math.toIntExact(NETWORK_TIMEOUT.toMillis()));
       opened.setAutoCommit(true); // reading the isolation level would begin a transaction
       requireSupported(opened);
@@ -219,10 +219,10 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
-  private void restoreAndClose(Connection open) {
-    try (open) {
-      open.setAutoCommit(wasAutoCommit);
-      open.setNetworkTimeout(Runnable::run, networkTimeout);
+  private void restoreAndClose(Connection current) {
+    try (current) {
+      current.setAutoCommit(wasAutoCommit);
+      current.setNetworkTimeout(Runnable::run, originalNetworkTimeout);
     } catch (SQLException e) {
       // The connection is broken and has been closed.
     }

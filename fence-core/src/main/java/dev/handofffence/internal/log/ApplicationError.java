@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * An exception of application code after redaction.
+ * A redacted application exception.
  *
  * @param throwable the exception for the log and for listeners
  * @param summary the class, problem code and SQLSTATE, which no redactor removes
@@ -30,9 +30,9 @@ public record ApplicationError(
 
   /** Redacts an exception. Tolerates a failing redactor and exceptions whose own methods throw. */
   public static ApplicationError of(Throwable error, ErrorRedactor redactor) {
-    for (ErrorRedactor each : List.<ErrorRedactor>of(redactor, any -> null)) {
+    for (ErrorRedactor candidate : List.<ErrorRedactor>of(redactor, ignored -> null)) {
       try {
-        return describe(error, RedactedException.of(error, each));
+        return describe(error, RedactedException.of(error, candidate));
       } catch (Throwable e) {
         // Fall back to less detail. This failure could quote the unredacted message.
       }
@@ -40,26 +40,27 @@ public record ApplicationError(
     return describe(error, new RedactedException(error, null));
   }
 
-  private static ApplicationError describe(Throwable original, Throwable shown) {
-    String message = shown instanceof RedactedException copy ? copy.text() : shown.getMessage();
+  private static ApplicationError describe(Throwable original, Throwable redacted) {
+    String message =
+        redacted instanceof RedactedException copy ? copy.text() : redacted.getMessage();
     StringWriter trace = new StringWriter();
-    shown.printStackTrace(new PrintWriter(trace));
+    redacted.printStackTrace(new PrintWriter(trace));
     String shortened =
         NEXT_EXCEPTION
             .splitAsStream(trace.toString())
             .flatMap(part -> part.lines().limit(MAX_LINES))
-            .map(line -> storable(line, MAX_MESSAGE))
+            .map(line -> sanitize(line, MAX_MESSAGE))
             .collect(Collectors.joining("\n"));
     return new ApplicationError(
-        shown,
+        redacted,
         original.getClass().getName(),
         Failures.describe(original),
-        storable(Objects.requireNonNullElse(message, ""), MAX_MESSAGE),
-        storable(shortened, MAX_TRACE));
+        sanitize(Objects.requireNonNullElse(message, ""), MAX_MESSAGE),
+        sanitize(shortened, MAX_TRACE));
   }
 
   /** Replaces control characters: PostgreSQL rejects NUL, and terminals interpret the others. */
-  private static String storable(String text, int max) {
+  private static String sanitize(String text, int max) {
     StringBuilder result = new StringBuilder();
     text.codePoints()
         .limit(max)

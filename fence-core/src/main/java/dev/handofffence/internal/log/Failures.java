@@ -24,7 +24,7 @@ public final class Failures {
    * throws.
    */
   public static String describe(Throwable failure) {
-    String type = informative(failure).getClass().getName();
+    String type = unwrap(failure).getClass().getName();
     try {
       return type + codes(failure);
     } catch (Throwable e) { // an application exception can override getCause()
@@ -33,7 +33,7 @@ public final class Failures {
   }
 
   /** Unwraps a plain FenceException, whose class name adds nothing to its code. */
-  private static Throwable informative(Throwable failure) {
+  private static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getClass() == FenceException.class ? failure.getCause() : null;
     return cause == null ? failure : cause;
   }

@@ -13,17 +13,17 @@ public final class OutageLog {
   private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Logger log;
-  private final String subject;
+  private final String operation;
   private boolean failing;
-  private String warned = "";
+  private String lastReason = "";
   private long startedAt;
   private long warnedAt;
   private int failures;
 
   /** Creates a log for one operation, such as "Renewing leases". */
-  public OutageLog(Logger log, String subject) {
+  public OutageLog(Logger log, String operation) {
     this.log = log;
-    this.subject = subject;
+    this.operation = operation;
   }
 
   /**
@@ -38,8 +38,8 @@ public final class OutageLog {
     }
     failures++;
     if (failures == 1 || shouldLogAgain(reason, now - warnedAt)) {
-      log.warn("{} failed: {} (failure {})", subject, reason, failures);
-      warned = reason;
+      log.warn("{} failed: {} (failure {})", operation, reason, failures);
+      lastReason = reason;
       warnedAt = now;
     }
   }
@@ -47,12 +47,12 @@ public final class OutageLog {
   public synchronized void succeeded() {
     if (failing) {
       Duration outage = Duration.ofNanos(System.nanoTime() - startedAt);
-      log.info("{} recovered after {} and {} failures", subject, outage, failures);
+      log.info("{} recovered after {} and {} failures", operation, outage, failures);
       failing = false;
     }
   }
 
   private boolean shouldLogAgain(String reason, long sinceWarning) {
-    return sinceWarning >= (reason.equals(warned) ? REPEAT_NANOS : CHANGE_NANOS);
+    return sinceWarning >= (reason.equals(lastReason) ? REPEAT_NANOS : CHANGE_NANOS);
   }
 }

@@ -32,7 +32,8 @@ final class RedactedException extends RuntimeException {
     boolean isUnchanged =
         copies.size() < MAX_EXCEPTIONS
             && copies.entrySet().stream()
-                .allMatch(each -> Objects.equals(each.getKey().getMessage(), each.getValue().text));
+                .allMatch(
+                    entry -> Objects.equals(entry.getKey().getMessage(), entry.getValue().text));
     return isUnchanged ? error : copy;
   }
 
@@ -50,7 +51,7 @@ final class RedactedException extends RuntimeException {
         .forEach(cause -> copy.initCause(copy(cause, redactor, copies)));
     Stream.of(error.getSuppressed())
         .filter(isNew)
-        .forEach(other -> copy.addSuppressed(copy(other, redactor, copies)));
+        .forEach(suppressed -> copy.addSuppressed(copy(suppressed, redactor, copies)));
     return copy;
   }
 

@@ -21,16 +21,16 @@ import java.util.UUID;
 public record ApplicationCommands(Connection transaction, StoreIdentity store, String scope) {
 
   /** Cancels a job or records the request. */
-  public void cancel(UUID work) throws SQLException {
-    execute(CommandSpec.cancel(), work, "canceled by the application");
+  public void cancel(UUID workId) throws SQLException {
+    execute(CommandSpec.cancel(), workId, "canceled by the application");
   }
 
   /** Moves the next attempt of a ready job. */
-  public RescheduleResult reschedule(UUID work, Instant startTime) throws SQLException {
+  public RescheduleResult reschedule(UUID workId, Instant startTime) throws SQLException {
     CommandResult result =
         execute(
-            CommandSpec.reschedule(WorkFilter.byId(work), startTime),
-            work,
+            CommandSpec.reschedule(WorkFilter.byId(workId), startTime),
+            workId,
             "rescheduled to " + startTime);
     if (result.changed() > 0) {
       return RescheduleResult.RESCHEDULED;
@@ -43,10 +43,10 @@ public record ApplicationCommands(Connection transaction, StoreIdentity store, S
     };
   }
 
-  private CommandResult execute(CommandSpec spec, UUID work, String reason) throws SQLException {
+  private CommandResult execute(CommandSpec spec, UUID workId, String reason) throws SQLException {
     AuditInfo audit =
         AuditInfo.reason(reason).actor("application").commandId(UUID.randomUUID().toString());
-    return new CommandBatch(store, spec, audit, scope, Map.of(work, OptionalLong.empty()))
+    return new CommandBatch(store, spec, audit, scope, Map.of(workId, OptionalLong.empty()))
         .execute(transaction, new RoundTrip());
   }
 }

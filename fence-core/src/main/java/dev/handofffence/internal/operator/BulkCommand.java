@@ -73,43 +73,43 @@ final class BulkCommand {
     }
   }
 
-  private void select(List<Long[]> scopeBatches, Consumer<List<WorkRevision>> pages) {
+  private void select(List<Long[]> scopeBatches, Consumer<List<WorkRevision>> pageConsumer) {
     if (filter.jobs().isPresent()) {
-      pages.accept(filter.jobs().get());
+      pageConsumer.accept(filter.jobs().get());
       return;
     }
     Source source = Search.source(filter, spec.defaultSource());
     for (Long[] scopes : scopeBatches) {
       Search search = new Search(context, filter, scopes, source);
-      List<WorkRevision> first = nextPage(search);
+      List<WorkRevision> firstPage = nextPage(search);
       if (search.isAtEnd()) {
-        pages.accept(first);
+        pageConsumer.accept(firstPage);
         continue;
       }
       for (Long scopeKey : scopes) { // large results are faster to read one scope at a time
-        Search ofScope = new Search(context, filter, new Long[] {scopeKey}, source);
-        while (!ofScope.isAtEnd()) {
-          pages.accept(nextPage(ofScope));
+        Search scopeSearch = new Search(context, filter, new Long[] {scopeKey}, source);
+        while (!scopeSearch.isAtEnd()) {
+          pageConsumer.accept(nextPage(scopeSearch));
         }
       }
     }
   }
 
   private static List<WorkRevision> nextPage(Search search) {
-    return search.next().stream().map(BulkCommand::seen).toList();
+    return search.next().stream().map(BulkCommand::toRevision).toList();
   }
 
-  private static WorkRevision seen(WorkView work) {
+  private static WorkRevision toRevision(WorkView work) {
     return new WorkRevision(work.scope(), work.workId(), work.revision());
   }
 
   private void apply(List<WorkRevision> jobs) {
     Map<String, List<WorkRevision>> byScope = new LinkedHashMap<>();
     jobs.forEach(job -> byScope.computeIfAbsent(job.scope(), scope -> new ArrayList<>()).add(job));
-    for (List<WorkRevision> ofScope : byScope.values()) {
-      for (int from = 0; from < ofScope.size(); from += BATCH_SIZE) {
-        int to = Math.min(from + BATCH_SIZE, ofScope.size());
-        total = total.plus(applyOrBisect(ofScope.subList(from, to)));
+    for (List<WorkRevision> scopeJobs : byScope.values()) {
+      for (int from = 0; from < scopeJobs.size(); from += BATCH_SIZE) {
+        int to = Math.min(from + BATCH_SIZE, scopeJobs.size());
+        total = total.plus(applyOrBisect(scopeJobs.subList(from, to)));
         context.listener().accept(total);
       }
     }
@@ -144,7 +144,7 @@ final class BulkCommand {
     WorkView view = work.view();
     String state = WorkStatusSql.text(view.status());
     String label = String.join(" ", view.contractName(), state, view.code().orElse(""));
-    previewed.add(seen(view));
+    previewed.add(toRevision(view));
     counts.merge(label.strip(), 1L, Long::sum);
   }
 
@@ -156,8 +156,8 @@ final class BulkCommand {
     if (filter.revision().isPresent()) {
       return OptionalLong.of(filter.revision().get());
     }
-    boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
-    return isNamed && !spec.checksRevision()
+    boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
+    return isByIdOrKey && !spec.checksRevision()
         ? OptionalLong.empty()
         : OptionalLong.of(work.revision());
   }

@@ -42,8 +42,8 @@ final class Command {
   }
 
   /** Returns the ID under which the command is stored for one job. */
-  String idFor(UUID work) {
-    return audit.commandId().orElseThrow() + ":" + work;
+  String idFor(UUID workId) {
+    return audit.commandId().orElseThrow() + ":" + workId;
   }
 
   /** Whether a stored command with the same ID also had the same arguments. */
@@ -53,7 +53,7 @@ final class Command {
 
   Binds binds(Collection<UUID> jobs) {
     List<CommandSql.Target> targets =
-        jobs.stream().map(work -> new CommandSql.Target(idFor(work), work)).toList();
+        jobs.stream().map(workId -> new CommandSql.Target(idFor(workId), workId)).toList();
     return CommandSql.TARGETS
         .bind(CommandPreambleSql.scope(scope), targets)
         .set(CommandSql.FINGERPRINT, fingerprint)

@@ -123,20 +123,20 @@ final class CommandBatch {
   }
 
   private Evaluation evaluate(Results results) {
-    CommandState start = CommandState.of(results, store);
+    CommandState state = CommandState.of(results, store);
     Evaluation evaluation = new Evaluation(new ArrayList<>(), new EnumMap<>(Problem.class));
     for (LockedWork work : results.of(DecisionSql.LOCKED_WORK).map(DecisionSql::locked)) {
       if (work.view().isPurged()) {
         continue;
       }
-      Row before = start.previous().get(command.idFor(work.id()));
+      Row previous = state.previous().get(command.idFor(work.id()));
       Problem refusal = null;
-      if (before == null) {
-        refusal = refusal(work, start.scopeIsDisabled());
+      if (previous == null) {
+        refusal = refusal(work, state.scopeIsDisabled());
         if (refusal == null) {
           evaluation.eligible.add(work);
         }
-      } else if (!command.hasFingerprint(before.get(OPERATOR_COMMAND.FINGERPRINT))) {
+      } else if (!command.hasFingerprint(previous.get(OPERATOR_COMMAND.FINGERPRINT))) {
         refusal = Problem.IDEMPOTENCY_CONFLICT;
       }
       if (refusal != null) {
@@ -161,24 +161,24 @@ final class CommandBatch {
   }
 
   private void execute(Connection transaction, List<LockedWork> eligible) throws SQLException {
-    Predicate<LockedWork> isKept = spec::keepsStateOf;
+    Predicate<LockedWork> keepsState = spec::keepsStateOf;
     RoundTrip roundTrip = new RoundTrip();
     add(roundTrip, DecisionSql.REVIVE, eligible, LockedWork::isFailedOrCanceled);
-    add(roundTrip, DecisionSql.DECIDE, eligible, isKept.negate());
-    add(roundTrip, DecisionSql.KEEP, eligible, isKept);
+    add(roundTrip, DecisionSql.DECIDE, eligible, keepsState.negate());
+    add(roundTrip, DecisionSql.KEEP, eligible, keepsState);
     add(roundTrip, CommandSql.RECORD, eligible, work -> true);
     Results results = roundTrip.send(transaction, null);
-    List<String> next =
+    List<String> nextStates =
         Stream.of(DecisionSql.CHANGE_STATE, DecisionSql.KEEP_STATE)
             .flatMap(statement -> results.all(statement).stream())
             .flatMap(Rows::stream)
             .map(row -> row.get(TransitionSql.NEXT))
             .toList();
-    if (next.size() != eligible.size()) {
+    if (nextStates.size() != eligible.size()) {
       // This transaction locked and read the rows, so a mismatch is a bug in the library.
       throw new IllegalStateException("The command did not update every locked job");
     }
-    if (next.contains(READY)) {
+    if (nextStates.contains(READY)) {
       RoundTrip.execute(transaction, CommandSql.WAKE, new Binds());
     }
   }

@@ -75,11 +75,11 @@ record CommandSpec(
           } else if (kind != CommandKind.RESOLVE && isManual(work)) {
             return Problem.EVIDENCE_REQUIRED;
           }
-          boolean resultFits =
+          boolean isResultValid =
               result == null
                   ? !isApplied || !isManual(work) || !hasResult(work)
                   : result.isCompatible(work.resultFormat());
-          return resultFits ? null : Problem.RESULT_INVALID;
+          return isResultValid ? null : Problem.RESULT_INVALID;
         },
         Instant.EPOCH,
         evidence.rejectionCode().orElse(kind.text()));
@@ -164,15 +164,15 @@ record CommandSpec(
   }
 
   private static @Nullable Problem retryRefusal(LockedWork work) {
-    Problem tooLate = work.refusalToStartAt(work.retryTime());
+    Problem timeRefusal = work.refusalToStartAt(work.retryTime());
     if (work.isLeased()) {
       return Problem.TRANSITION_REJECTED;
     } else if (work.hasLateEffect()) {
       return Problem.EFFECT_CONFIRMED;
     } else if (work.awaitsOutcome()) {
       return Problem.OUTCOME_PENDING;
-    } else if (tooLate != null) {
-      return tooLate;
+    } else if (timeRefusal != null) {
+      return timeRefusal;
     } else if (isSuspended(work) && work.view().cancelRequestedAt().isPresent()) {
       return Problem.CANCELLATION_REQUESTED;
     }

@@ -48,7 +48,7 @@ final class ConflictSql {
 
   static final Statement CONFLICTS = conflicts();
 
-  static final Script LIST = Script.of(showScopes(), CONFLICTS);
+  static final Script LIST = Script.of(setVisibleScopes(), CONFLICTS);
 
   static final Statement DELETED = delete();
 
@@ -56,7 +56,7 @@ final class ConflictSql {
 
   private ConflictSql() {}
 
-  private static Statement showScopes() {
+  private static Statement setVisibleScopes() {
     Field<String> scopes =
         DSL.arrayAggDistinct(column(FIRST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
     return Statement.of(

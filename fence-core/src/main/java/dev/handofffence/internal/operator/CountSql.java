@@ -33,7 +33,7 @@ import org.jooq.SortField;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts the jobs that have not succeeded in a batch of scopes. */
+/** Counts the unfinished, failed and canceled jobs in a batch of scopes. */
 final class CountSql {
 
   private static final Field<String> STATE = Columns.named("state", SQLDataType.CLOB);
@@ -45,7 +45,7 @@ final class CountSql {
   private static final Field<Duration> AGE = ageOfOldest(SINCE).as("age");
   private static final Field<Duration> FAILING_FOR = ageOfOldest(FIRST_FAILURE).as("failing_for");
 
-  static final Statement COUNTS = counts(unfinished().unionAll(withoutEffect()));
+  static final Statement COUNTS = counts(unfinished().unionAll(failedOrCanceled()));
 
   static final Statement UNFINISHED = counts(unfinished());
 
@@ -68,7 +68,7 @@ final class CountSql {
 
   private static Select<Record5<Long, String, String, Instant, Instant>> unfinished() {
     Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
-    Condition isOld = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
+    Condition hasOldEpoch = DISPATCH.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH);
     Condition isPending =
         DISPATCH
             .REASON
@@ -77,7 +77,7 @@ final class CountSql {
     Field<String> lastCode = ofFailedAttempt(PERMIT.CODE, PERMIT.LEASE_GENERATION.desc());
     Field<Instant> firstFailure = ofFailedAttempt(PERMIT.SETTLED_AT, PERMIT.LEASE_GENERATION.asc());
     Field<String> state =
-        when(isOld, inline("suspended"))
+        when(hasOldEpoch, inline("suspended"))
             .when(isPending, inline("pending"))
             .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB));
     return select(
@@ -85,7 +85,7 @@ final class CountSql {
             WorkStatusSql.of(state, DISPATCH.ATTEMPT, DISPATCH.DUE_AT, DISPATCH.NOT_BEFORE)
                 .as(STATE),
             when(isSuspended, DISPATCH.REASON.cast(SQLDataType.CLOB))
-                .when(isOld, inline("epoch_changed"))
+                .when(hasOldEpoch, inline("epoch_changed"))
                 .when(DISPATCH.ATTEMPT.gt(inline(0)), lastCode)
                 .as(CODE),
             coalesce(DISPATCH.LEASED_AT, DISPATCH.DUE_AT).as(SINCE),
@@ -95,7 +95,7 @@ final class CountSql {
         .where(DISPATCH.SCOPE_KEY.eq(SearchSql.GIVEN));
   }
 
-  private static Select<Record5<Long, String, String, Instant, Instant>> withoutEffect() {
+  private static Select<Record5<Long, String, String, Instant, Instant>> failedOrCanceled() {
     return select(
             WORK.CONTRACT_KEY,
             WORK.FINAL_STATE.cast(SQLDataType.CLOB),

@@ -44,7 +44,7 @@ final class FailingCallSql {
   private static final Field<Instant> NEXT_CALL_AT = named("next_call_at", SQLDataType.INSTANT);
   private static final Param<Long> SCOPE_KEY = CommandPreambleSql.SCOPE_KEY;
 
-  /** The failing calls of one scope of a batch. */
+  /** A lateral subquery for each scope's failing calls. */
   private static final Table<?> OF_SCOPE =
       select(FAILING_CALL.WORK_ID, FAILING_CALL.CONTRACT_KEY, FAILING_CALL.SOURCE)
           .from(FAILING_CALL)
@@ -52,7 +52,7 @@ final class FailingCallSql {
           .offset(inline(0))
           .asTable("failing");
 
-  /** The failing call of one target of a command. */
+  /** A lateral subquery for each selected job's failing call. */
   private static final Table<?> OF_TARGET =
       select(
               FAILING_CALL.SOURCE,

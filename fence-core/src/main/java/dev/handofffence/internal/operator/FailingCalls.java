@@ -69,7 +69,7 @@ record FailingCalls(OperatorContext context) {
 
   CommandResult retry(WorkFilter filter, AuditInfo audit) {
     StoreIdentity store = context.store();
-    AuditInfo complete = context.complete(audit);
+    AuditInfo fullAudit = context.complete(audit);
     Map<String, Long> counts = new TreeMap<>();
     List<WorkRevision> selected = filter.jobs().orElseGet(() -> select(filter, counts));
     if (filter.key().isPresent() && selected.size() > 1) {
@@ -77,11 +77,11 @@ record FailingCalls(OperatorContext context) {
           Problem.SEVERAL_JOBS_MATCH, "the key exists in several scopes or contracts");
     }
     List<WorkRevision> failing = new ArrayList<>();
-    CommandResult sum = CommandResult.of(0, Map.of());
+    CommandResult total = CommandResult.of(0, Map.of());
     for (List<WorkRevision> jobs :
         selected.stream().collect(Collectors.groupingBy(WorkRevision::scope)).values()) {
       String scope = jobs.get(0).scope();
-      Command command = new Command(CommandKind.RETRY_CALL, scope, complete, "");
+      Command command = new Command(CommandKind.RETRY_CALL, scope, fullAudit, "");
       for (int from = 0; from < jobs.size(); from += BATCH_SIZE) {
         List<WorkRevision> batch = jobs.subList(from, Math.min(from + BATCH_SIZE, jobs.size()));
         List<WorkRevision> current =
@@ -89,18 +89,18 @@ record FailingCalls(OperatorContext context) {
                 .map(row -> batch.get(CommandSql.TARGETS.indexOf(row)));
         List<UUID> ids = current.stream().map(WorkRevision::workId).toList();
         failing.addAll(current);
-        sum =
-            sum.plus(
+        total =
+            total.plus(
                 context.dryRun()
                     ? CommandResult.of(ids.size(), Map.of())
                     : OwnTransaction.run(
                         context.dataSource(),
                         "Retrying calls",
                         tx -> retry(tx, store, command, ids)));
-        context.listener().accept(sum);
+        context.listener().accept(total);
       }
     }
-    return context.dryRun() ? sum.withPreview(new Preview(failing, counts)) : sum;
+    return context.dryRun() ? total.withPreview(new Preview(failing, counts)) : total;
   }
 
   /** Returns all matching jobs, and counts them by contract. */
@@ -146,9 +146,10 @@ record FailingCalls(OperatorContext context) {
   }
 
   private Search search(WorkFilter filter, Long[] batch) {
-    boolean isNamed = filter.workId().isPresent() || filter.key().isPresent();
+    boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
     SearchSql.Source failing = SearchSql.Source.FAILING_CALL;
-    return new Search(context, filter, batch, isNamed ? Search.source(filter, failing) : failing);
+    return new Search(
+        context, filter, batch, isByIdOrKey ? Search.source(filter, failing) : failing);
   }
 
   /** Returns the failing calls among jobs of one scope. */
