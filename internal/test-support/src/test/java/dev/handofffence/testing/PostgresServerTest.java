@@ -26,15 +26,15 @@ class PostgresServerTest {
     execute(server.superuser(first), "UPDATE filled SET n = 8");
 
     assertThat(initializations).hasValue(1);
-    assertThat(ask(server.superuser(first), "SELECT n FROM filled")).isEqualTo("8");
-    assertThat(ask(server.superuser(second), "SELECT n FROM filled")).isEqualTo("7");
+    assertThat(queryString(server.superuser(first), "SELECT n FROM filled")).isEqualTo("8");
+    assertThat(queryString(server.superuser(second), "SELECT n FROM filled")).isEqualTo("7");
   }
 
   @Test
   void session_usesANonUtcTimeZone() throws SQLException {
     DataSource superuser = server.superuser(server.createDatabase());
 
-    assertThat(ask(superuser, "SHOW TIME ZONE")).isEqualTo("Asia/Kathmandu");
+    assertThat(queryString(superuser, "SHOW TIME ZONE")).isEqualTo("Asia/Kathmandu");
   }
 
   @Test
@@ -43,7 +43,7 @@ class PostgresServerTest {
     execute(server.superuser(database), "CREATE ROLE " + database + " LOGIN PASSWORD 'secret'");
     try {
       DataSource role = server.dataSource(database, database, "secret");
-      assertThat(ask(role, "SELECT current_user")).isEqualTo(database);
+      assertThat(queryString(role, "SELECT current_user")).isEqualTo(database);
     } finally {
       execute(server.superuser(database), "DROP ROLE " + database);
     }
@@ -54,20 +54,20 @@ class PostgresServerTest {
   void durableServer_survivesACrashAndARestart() throws SQLException {
     try (PostgresServer durable = PostgresServer.startDurable()) {
       DataSource superuser = durable.superuser(durable.createDatabase());
-      assertThat(ask(superuser, "SHOW fsync")).isEqualTo("on");
-      assertThat(ask(superuser, "SHOW synchronous_commit")).isEqualTo("on");
+      assertThat(queryString(superuser, "SHOW fsync")).isEqualTo("on");
+      assertThat(queryString(superuser, "SHOW synchronous_commit")).isEqualTo("on");
       execute(superuser, "CREATE TABLE kept AS SELECT 7 AS n");
       long before = durable.postmasterPid();
 
       durable.restart();
 
       assertThat(durable.postmasterPid()).isNotEqualTo(before);
-      assertThat(ask(superuser, "SELECT n FROM kept")).isEqualTo("7");
-      assertThat(ask(superuser, "SHOW fsync")).isEqualTo("on");
+      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SHOW fsync")).isEqualTo("on");
 
       durable.restartGracefully();
 
-      assertThat(ask(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
     }
   }
 
@@ -82,7 +82,7 @@ class PostgresServerTest {
 
       durable.restore();
 
-      assertThat(ask(superuser, "SELECT n FROM kept")).isEqualTo("7");
+      assertThat(queryString(superuser, "SELECT n FROM kept")).isEqualTo("7");
     }
   }
 
@@ -93,7 +93,7 @@ class PostgresServerTest {
     }
   }
 
-  private static String ask(DataSource source, String sql) throws SQLException {
+  private static String queryString(DataSource source, String sql) throws SQLException {
     try (var connection = source.getConnection();
         var statement = connection.createStatement();
         var row = statement.executeQuery(sql)) {

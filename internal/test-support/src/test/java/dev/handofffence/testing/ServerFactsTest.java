@@ -19,17 +19,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ServerFactsTest {
 
   @TempDir private Path folder;
-  private final String before = System.getProperty(ServerFacts.FOLDER, "");
+  private final String originalFolder = System.getProperty(ServerFacts.FOLDER, "");
   private final ServerFacts facts = new ServerFacts();
 
   @BeforeEach
-  void ask() {
+  void setFolderProperty() {
     System.setProperty(ServerFacts.FOLDER, folder.toString());
   }
 
   @AfterEach
   void restore() {
-    System.setProperty(ServerFacts.FOLDER, before);
+    System.setProperty(ServerFacts.FOLDER, originalFolder);
   }
 
   @Test
@@ -38,7 +38,7 @@ class ServerFactsTest {
 
     facts.record(Map.of("kind", "embedded"));
 
-    assertThat(written()).isEmpty();
+    assertThat(writtenLines()).isEmpty();
   }
 
   @Test
@@ -46,7 +46,7 @@ class ServerFactsTest {
     facts.record(Map.of("kind", "embedded"));
     facts.record(Map.of("version", "16"));
 
-    assertThat(written()).contains("kind=embedded", "version=16");
+    assertThat(writtenLines()).contains("kind=embedded", "version=16");
   }
 
   @Test
@@ -67,13 +67,13 @@ class ServerFactsTest {
 
     facts.recordTimeouts(superuser);
 
-    assertThat(written())
+    assertThat(writtenLines())
         .anyMatch(line -> line.startsWith("lock_timeout=2s (database of "))
         .anyMatch(line -> line.startsWith("statement_timeout="))
         .anyMatch(line -> line.startsWith("idle_in_transaction_session_timeout="));
   }
 
-  private List<String> written() throws IOException {
+  private List<String> writtenLines() throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       List<String> lines = new ArrayList<>();
       for (Path file : files.toList()) {

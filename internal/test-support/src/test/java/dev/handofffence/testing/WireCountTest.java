@@ -13,7 +13,7 @@ import org.postgresql.jdbc.PreferQueryMode;
 
 class WireCountTest {
 
-  private static final String THREE = "SELECT 1; SELECT 2; SELECT 3";
+  private static final String THREE_STATEMENTS = "SELECT 1; SELECT 2; SELECT 3";
 
   /** From this execution on, pgjdbc prepares a statement on the server. */
   private static final int PREPARE_THRESHOLD = 5;
@@ -37,8 +37,8 @@ class WireCountTest {
 
   @Test
   void multiStatementQuery_isOneRoundTrip() throws SQLException {
-    try (var three = connection.prepareStatement(THREE)) {
-      assertThat(proxy.count(three::execute)).isEqualTo(new WireCount(1, 3, 3));
+    try (var statement = connection.prepareStatement(THREE_STATEMENTS)) {
+      assertThat(proxy.count(statement::execute)).isEqualTo(new WireCount(1, 3, 3));
     }
   }
 
@@ -57,10 +57,10 @@ class WireCountTest {
 
   @Test
   void statements_areNotParsedAgainAfterWarmUp() throws SQLException {
-    try (var three = connection.prepareStatement(THREE)) {
-      warmUp(three);
+    try (var statement = connection.prepareStatement(THREE_STATEMENTS)) {
+      warmUp(statement);
 
-      assertThat(proxy.count(three::execute)).isEqualTo(new WireCount(1, 0, 3));
+      assertThat(proxy.count(statement::execute)).isEqualTo(new WireCount(1, 0, 3));
     }
   }
 

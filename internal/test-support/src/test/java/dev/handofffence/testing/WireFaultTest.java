@@ -57,7 +57,7 @@ class WireFaultTest {
 
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
     assertThat(cut.isReached()).isTrue();
-    assertThat(rows()).isZero();
+    assertThat(rowCount()).isZero();
   }
 
   @ParameterizedTest
@@ -71,7 +71,7 @@ class WireFaultTest {
 
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
     assertThat(cut.isReached()).isTrue();
-    assertThat(rows()).isEqualTo(1);
+    assertThat(rowCount()).isEqualTo(1);
   }
 
   @Test
@@ -83,7 +83,7 @@ class WireFaultTest {
         sqlState(() -> execute(connection, "SELECT 1; INSERT INTO kept VALUES (1); SELECT 2"));
 
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
-    assertThat(rows()).isEqualTo(1);
+    assertThat(rowCount()).isEqualTo(1);
   }
 
   @Test
@@ -92,12 +92,12 @@ class WireFaultTest {
     try (WireFault held = proxy.hold(before("COMMIT"))) {
       Future<?> commit = client.submit(this::commitOnce);
       held.awaitReached();
-      assertThat(rows()).isZero();
+      assertThat(rowCount()).isZero();
 
       held.release();
 
       commit.get();
-      assertThat(rows()).isEqualTo(1);
+      assertThat(rowCount()).isEqualTo(1);
     }
   }
 
@@ -107,7 +107,7 @@ class WireFaultTest {
     try (WireFault held = proxy.hold(after("COMMIT"))) {
       Future<?> commit = client.submit(this::commitOnce);
       held.awaitReached();
-      assertThat(rows()).isEqualTo(1);
+      assertThat(rowCount()).isEqualTo(1);
       assertThat(commit).isNotDone();
 
       held.release();
@@ -115,7 +115,7 @@ class WireFaultTest {
       commit.get();
       execute(connection, "INSERT INTO kept VALUES (2)");
       connection.commit();
-      assertThat(rows()).isEqualTo(2);
+      assertThat(rowCount()).isEqualTo(2);
     }
   }
 
@@ -167,7 +167,7 @@ class WireFaultTest {
       execute(next, "INSERT INTO kept VALUES (1)");
       next.commit();
     }
-    assertThat(rows()).isEqualTo(1);
+    assertThat(rowCount()).isEqualTo(1);
   }
 
   @Test
@@ -191,7 +191,7 @@ class WireFaultTest {
     proxy.close();
 
     assertThat(state.get()).startsWith(CONNECTION_EXCEPTION);
-    assertThat(rows()).isZero();
+    assertThat(rowCount()).isZero();
   }
 
   private void commit(int times) throws SQLException {
@@ -206,21 +206,21 @@ class WireFaultTest {
     return null;
   }
 
-  private int rows() throws SQLException {
-    return number("SELECT count(*) FROM kept");
+  private int rowCount() throws SQLException {
+    return queryInt("SELECT count(*) FROM kept");
   }
 
   /** Polls from another session, because the server executes asynchronously. */
   private void awaitTableLocked() throws SQLException {
     String locks = "SELECT count(*) FROM pg_locks WHERE relation = 'kept'::regclass AND granted";
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (number(locks) == 0 && System.nanoTime() < deadline) {
+    while (queryInt(locks) == 0 && System.nanoTime() < deadline) {
       Thread.onSpinWait();
     }
-    assertThat(number(locks)).isEqualTo(1);
+    assertThat(queryInt(locks)).isEqualTo(1);
   }
 
-  private int number(String sql) throws SQLException {
+  private int queryInt(String sql) throws SQLException {
     try (var statement = direct.createStatement();
         var row = statement.executeQuery(sql)) {
       row.next();

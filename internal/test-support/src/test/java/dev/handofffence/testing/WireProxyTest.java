@@ -78,24 +78,24 @@ class WireProxyTest {
 
   @Test
   void delay_appliesOncePerRoundTrip() throws SQLException {
-    Duration oneWay = Duration.ofMillis(50);
-    try (WireProxy proxy = server.proxy(oneWay);
+    Duration oneWayDelay = Duration.ofMillis(50);
+    try (WireProxy proxy = server.proxy(oneWayDelay);
         Connection connection = connect(proxy);
         var statement = connection.createStatement()) {
       long start = System.nanoTime();
-      for (String each : new String[] {"SELECT 1", "SELECT 2", "SELECT 3"}) {
-        statement.execute(each);
+      for (String sql : new String[] {"SELECT 1", "SELECT 2", "SELECT 3"}) {
+        statement.execute(sql);
       }
-      long apart = System.nanoTime() - start;
-      assertThat(apart).isGreaterThan(oneWay.multipliedBy(6).toNanos());
+      long separateNanos = System.nanoTime() - start;
+      assertThat(separateNanos).isGreaterThan(oneWayDelay.multipliedBy(6).toNanos());
 
-      long together;
+      long batchedNanos;
       do { // use the fastest sample to exclude machine load
         start = System.nanoTime();
         statement.execute("SELECT 1; SELECT 2; SELECT 3");
-        together = System.nanoTime() - start;
-        assertThat(together).isGreaterThan(oneWay.multipliedBy(2).toNanos());
-      } while (together >= oneWay.multipliedBy(6).toNanos());
+        batchedNanos = System.nanoTime() - start;
+        assertThat(batchedNanos).isGreaterThan(oneWayDelay.multipliedBy(2).toNanos());
+      } while (batchedNanos >= oneWayDelay.multipliedBy(6).toNanos());
     }
   }
 

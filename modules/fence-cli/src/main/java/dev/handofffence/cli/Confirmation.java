@@ -22,7 +22,7 @@ final class Confirmation {
 
   private final UnaryOperator<String> terminal;
 
-  /** The terminal maps a prompt to its answer. */
+  /** The terminal function displays a prompt and returns the user's answer. */
   Confirmation(UnaryOperator<String> terminal) {
     this.terminal = terminal;
   }

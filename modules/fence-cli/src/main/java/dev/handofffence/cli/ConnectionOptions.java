@@ -23,7 +23,7 @@ final class ConnectionOptions {
           "PGCONNECT_TIMEOUT", PGProperty.CONNECT_TIMEOUT,
           "PGOPTIONS", PGProperty.OPTIONS);
 
-  private static final int PORT = 5432;
+  private static final int DEFAULT_PORT = 5432;
 
   private final Map<String, String> environment;
 
@@ -87,7 +87,7 @@ final class ConnectionOptions {
                     + URLEncoder.encode(database(), StandardCharsets.UTF_8),
                 Map.of());
     for (var variable : new TreeMap<>(VARIABLES).entrySet()) {
-      String value = or(null, variable.getKey(), "");
+      String value = optionOrEnvironment(null, variable.getKey(), "");
       if (!value.isEmpty()) {
         result = result.withDefault(variable.getValue().getName(), value);
       }
@@ -96,7 +96,7 @@ final class ConnectionOptions {
   }
 
   String user() {
-    return or(user, "PGUSER", System.getProperty("user.name"));
+    return optionOrEnvironment(user, "PGUSER", System.getProperty("user.name"));
   }
 
   private PGSimpleDataSource source(Optional<String> role) {
@@ -118,25 +118,28 @@ final class ConnectionOptions {
   }
 
   private String host() {
-    String configured = or(host, "PGHOST", "localhost");
+    String configured = optionOrEnvironment(host, "PGHOST", "localhost");
     return configured.startsWith("/")
         ? "localhost"
         : configured; // no Unix socket support in pgJDBC
   }
 
   private int port() {
-    return port != null ? port : Integer.parseInt(or(null, "PGPORT", String.valueOf(PORT)));
+    return port != null
+        ? port
+        : Integer.parseInt(optionOrEnvironment(null, "PGPORT", String.valueOf(DEFAULT_PORT)));
   }
 
   private String database() {
-    return or(database, "PGDATABASE", user());
+    return optionOrEnvironment(database, "PGDATABASE", user());
   }
 
-  private String or(@Nullable String option, String variable, String otherwise) {
+  private String optionOrEnvironment(
+      @Nullable String option, String variable, String defaultValue) {
     if (option != null) {
       return option;
     }
     String value = environment.get(variable);
-    return value == null || value.isEmpty() ? otherwise : value;
+    return value == null || value.isEmpty() ? defaultValue : value;
   }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
 final class ConsoleCommand extends StoreCommand {
 
-  private static final int CONNECTIONS = 4;
+  private static final int POOL_SIZE = 4;
 
   @Option(
       names = "--listen",
@@ -39,7 +39,7 @@ final class ConsoleCommand extends StoreCommand {
   private boolean isReadOnly;
 
   @Option(names = "--payloads", description = "Shows payloads, results and headers.")
-  private boolean hasPayloads;
+  private boolean showsPayloads;
 
   @Option(
       names = "--actor",
@@ -50,29 +50,29 @@ final class ConsoleCommand extends StoreCommand {
   @Override
   public Integer call() throws IOException, InterruptedException {
     String path = "/" + Passwords.next();
-    HikariConfig pool = new HikariConfig();
-    pool.setDataSource(database.dataSource());
-    pool.setMaximumPoolSize(CONNECTIONS);
-    try (HikariDataSource connections = new HikariDataSource(pool);
-        ConsoleServer server = serve(connections, path)) {
+    HikariConfig poolConfig = new HikariConfig();
+    poolConfig.setDataSource(database.dataSource());
+    poolConfig.setMaximumPoolSize(POOL_SIZE);
+    try (HikariDataSource pool = new HikariDataSource(poolConfig);
+        ConsoleServer server = serve(pool, path)) {
       out().println("http://localhost:" + server.address().getPort() + path + "/");
       new CountDownLatch(1).await();
     }
     return Exit.OK;
   }
 
-  private ConsoleServer serve(HikariDataSource connections, String path) throws IOException {
+  private ConsoleServer serve(HikariDataSource pool, String path) throws IOException {
     Set<Permission> permissions = EnumSet.noneOf(Permission.class);
     if (!isReadOnly) {
       permissions.add(Permission.OPERATE);
     }
-    if (hasPayloads) {
+    if (showsPayloads) {
       permissions.add(Permission.READ_PAYLOADS);
     }
     ConsoleUser user =
         new ConsoleUser(actor == null ? System.getProperty("user.name") : actor, permissions);
     return ConsoleServer.start(
-        FenceConsole.of(connections),
+        FenceConsole.of(pool),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
         path,
         headers -> Optional.of(user));

@@ -108,8 +108,8 @@ public final class Fence {
     return commandLine(environment, terminal)
         .setOut(out)
         .setErr(err)
-        .setParameterExceptionHandler((e, given) -> explainUsage(e, err))
-        .setExecutionExceptionHandler((e, command, parsed) -> explain(e, err))
+        .setParameterExceptionHandler((e, args) -> handleUsageError(e, err))
+        .setExecutionExceptionHandler((e, command, parsed) -> handleFailure(e, err))
         .execute(arguments.length == 0 ? new String[] {"--help"} : arguments);
   }
 
@@ -129,7 +129,7 @@ public final class Fence {
     return new CommandLine(new Fence(), factory).setCaseInsensitiveEnumValuesAllowed(true);
   }
 
-  private static int explainUsage(ParameterException failure, PrintWriter err) {
+  private static int handleUsageError(ParameterException failure, PrintWriter err) {
     printError(err, failure.getMessage());
     if (!UnmatchedArgumentException.printSuggestions(failure, err)) {
       failure.getCommandLine().usage(err);
@@ -137,10 +137,10 @@ public final class Fence {
     return Exit.USAGE;
   }
 
-  private static int explain(Exception failure, PrintWriter err) {
-    if (failure instanceof FenceException known) {
-      printError(err, known.getMessage());
-      return UNUSABLE.contains(known.problem()) ? Exit.STORE_UNUSABLE : Exit.FAILED;
+  private static int handleFailure(Exception failure, PrintWriter err) {
+    if (failure instanceof FenceException fenceException) {
+      printError(err, fenceException.getMessage());
+      return UNUSABLE.contains(fenceException.problem()) ? Exit.STORE_UNUSABLE : Exit.FAILED;
     } else if (failure instanceof DataAccessException && failure.getCause() != null) {
       printError(err, failure.getMessage());
       printError(err, failure.getCause().getMessage());

@@ -49,7 +49,7 @@ final class FilterOptions {
       description = "Filters by last change, such as 1h, 2d, or 2026-12-17T08:00:00Z.")
   private @Nullable Instant since;
 
-  boolean isGiven() {
+  boolean hasCriteria() {
     return key != null || isFiltered();
   }
 
@@ -86,14 +86,14 @@ final class FilterOptions {
     if (key == null) {
       return filter;
     }
-    UUID id = id(key);
+    UUID id = parseUuid(key);
     if (id != null && !operator.list(WorkFilter.byId(id), 1).isEmpty()) {
       return filter.withId(id);
     }
     return filter.withKey(key);
   }
 
-  private static @Nullable UUID id(String text) {
+  private static @Nullable UUID parseUuid(String text) {
     try {
       return UUID.fromString(text);
     } catch (IllegalArgumentException e) {

@@ -30,11 +30,11 @@ abstract class FilteredCommand extends StoreCommand {
 
   @Override
   public final Integer call() {
-    if (!filters.isGiven() && !selectsAll) {
+    if (!filters.hasCriteria() && !selectsAll) {
       err().println("No jobs selected. Pass a key, a filter such as --state, or --all.");
       return Exit.USAGE;
     }
-    WorkOperator operator = operator().onProgress(this::report);
+    WorkOperator operator = operator().onProgress(this::reportProgress);
     WorkFilter filter = filters.filter(operator);
     try {
       AuditInfo info = audit.toAuditInfo();
@@ -50,7 +50,7 @@ abstract class FilteredCommand extends StoreCommand {
     }
   }
 
-  private void report(CommandResult progress) {
+  private void reportProgress(CommandResult progress) {
     if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {
       reportedAt = System.nanoTime();
       err().printf("%,d jobs processed%n", progress.changed());

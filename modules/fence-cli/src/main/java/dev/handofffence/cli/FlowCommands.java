@@ -103,7 +103,7 @@ final class FlowCommands {
     @Override
     final int execute() {
       FlowTarget target =
-          parsed(
+          parseOptions(
               () ->
                   new FlowTarget(
                       Optional.ofNullable(provider),
@@ -115,7 +115,7 @@ final class FlowCommands {
       return Exit.OK;
     }
 
-    final <T> T parsed(Supplier<T> options) {
+    final <T> T parseOptions(Supplier<T> options) {
       try {
         return options.get();
       } catch (FenceException e) {
@@ -180,7 +180,7 @@ final class FlowCommands {
       } else if (reset) {
         return operator().resetLimit(target, info);
       }
-      operator().overrideLimit(target, parsed(this::limit), info);
+      operator().overrideLimit(target, parseOptions(this::limit), info);
       return true;
     }
 

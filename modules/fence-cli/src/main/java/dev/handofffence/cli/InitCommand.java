@@ -32,7 +32,7 @@ final class InitCommand extends StoreCommand {
       names = "--application",
       paramLabel = "ROLE",
       description = "An existing role to use as the runtime role.")
-  private @Nullable String application;
+  private @Nullable String applicationRole;
 
   @Option(
       names = "--prefix",
@@ -81,18 +81,18 @@ final class InitCommand extends StoreCommand {
   }
 
   private void deployWithRestrictedRoles(RolesSql roles) throws SQLException {
-    String runtime = application == null ? prefix + "_runtime" : application;
+    String runtime = applicationRole == null ? prefix + "_runtime" : applicationRole;
     refuseToReplaceRoles(roles);
     String owner = prepareOwner(roles, runtime);
-    create(roles, runtime, "spring.datasource");
+    createRole(roles, runtime, "spring.datasource");
     roles.setSessionDefaults(runtime);
     DatabaseRoles databaseRoles =
         DatabaseRoles.of(
                 runtime,
-                create(roles, prefix + "_dispatcher", "fence.dispatcher"),
-                create(roles, prefix + "_operator", "fence.operator"))
-            .retention(create(roles, prefix + "_retention", "fence.retention"))
-            .viewer(create(roles, prefix + "_viewer", "fence.viewer"));
+                createRole(roles, prefix + "_dispatcher", "fence.dispatcher"),
+                createRole(roles, prefix + "_operator", "fence.operator"))
+            .retention(createRole(roles, prefix + "_retention", "fence.retention"))
+            .viewer(createRole(roles, prefix + "_viewer", "fence.viewer"));
     WorkStore.of(database.actingAs(owner)).roles(databaseRoles).deploy();
   }
 
@@ -148,8 +148,9 @@ final class InitCommand extends StoreCommand {
     return owner;
   }
 
-  private String create(RolesSql roles, String role, String property) throws SQLException {
-    properties.put(property + ".username", role);
+  private String createRole(RolesSql roles, String role, String propertyPrefix)
+      throws SQLException {
+    properties.put(propertyPrefix + ".username", role);
     if (roles.exists(role)) {
       err().println("The role " + role + " exists and keeps its password.");
       return role;
@@ -158,7 +159,7 @@ final class InitCommand extends StoreCommand {
     roles.createLogin(role);
     newRoles.add(role);
     roles.setPassword(role, password);
-    properties.put(property + ".password", password);
+    properties.put(propertyPrefix + ".password", password);
     return role;
   }
 }

@@ -81,7 +81,7 @@ final class Output {
    * Suggests the next command, or returns null if none is needed. Uses the job ID, because keys are
    * not unique across scopes and contracts.
    */
-  static @Nullable String next(WorkView work) {
+  static @Nullable String nextStep(WorkView work) {
     if (work.isPurged()) {
       return "none; the payload and history were purged";
     }
@@ -92,11 +92,11 @@ final class Output {
           work.rejected()
               ? "the provider rejected this key; enqueue a new job to try again"
               : "fix the cause, then run: " + retry;
-      case SUSPENDED -> work.suspendReason().map(reason -> next(reason, work)).orElse(retry);
+      case SUSPENDED -> work.suspendReason().map(reason -> nextStep(reason, work)).orElse(retry);
     };
   }
 
-  private static String next(SuspendReason reason, WorkView work) {
+  private static String nextStep(SuspendReason reason, WorkView work) {
     return switch (reason) {
       case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, MANUAL_RESOLUTION, AWAITING_OUTCOME ->
           work.ambiguous()

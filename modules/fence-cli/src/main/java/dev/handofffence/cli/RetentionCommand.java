@@ -40,13 +40,13 @@ final class RetentionCommand extends StoreCommand {
 
   @Override
   public Integer call() {
-    WorkStore retention = WorkStore.of(database.dataSource());
+    WorkStore store = WorkStore.of(database.dataSource());
     RetentionPolicy policy = RetentionPolicy.of(workTtl, keyTtl);
     long removedJobs = 0;
     long removedKeys = 0;
     boolean complete = false;
     while (!complete) {
-      RetentionResult result = retention.purge(policy, PROGRESS_INTERVAL);
+      RetentionResult result = store.purge(policy, PROGRESS_INTERVAL);
       removedJobs += result.removedWork();
       removedKeys += result.removedKeys();
       complete = result.complete();

@@ -55,9 +55,9 @@ final class Rows {
 
   void print(PrintWriter out, boolean asJson) {
     if (asJson) {
-      out.println(json(rows.stream().map(Rows::plain).toList()));
+      out.println(json(rows.stream().map(Rows::toJsonValue).toList()));
     } else if (!rows.isEmpty()) {
-      table(out);
+      printTable(out);
     }
   }
 
@@ -65,22 +65,22 @@ final class Rows {
   void printOne(PrintWriter out, boolean asJson) {
     Map<String, Object> row = rows.get(0);
     if (asJson) {
-      out.println(json(plain(row)));
+      out.println(json(toJsonValue(row)));
       return;
     }
     int width = columns.stream().mapToInt(String::length).max().orElse(0);
     row.forEach((name, value) -> out.println(pad(name, width) + "  " + text(value)));
   }
 
-  private static Map<String, Object> plain(Map<String, Object> row) {
-    Map<String, Object> plain = new LinkedHashMap<>();
-    row.forEach((name, value) -> plain.put(name, plain(value)));
-    return plain;
+  private static Map<String, Object> toJsonValue(Map<String, Object> row) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    row.forEach((name, value) -> fields.put(name, toJsonValue(value)));
+    return fields;
   }
 
-  private static Object plain(Object value) {
+  private static Object toJsonValue(Object value) {
     if (value instanceof Rows rows) {
-      return rows.rows.stream().map(Rows::plain).toList();
+      return rows.rows.stream().map(Rows::toJsonValue).toList();
     }
     return value instanceof Number || value instanceof Boolean ? value : value.toString();
   }
@@ -96,7 +96,7 @@ final class Rows {
     }
   }
 
-  private void table(PrintWriter out) {
+  private void printTable(PrintWriter out) {
     int[] widths = columns.stream().mapToInt(String::length).toArray();
     List<String[]> lines = new ArrayList<>();
     for (Map<String, Object> row : rows) {

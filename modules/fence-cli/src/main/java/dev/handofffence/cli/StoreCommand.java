@@ -51,11 +51,11 @@ abstract class StoreCommand implements Callable<Integer> {
   }
 
   /** Returns the exit code of a search, and prints a message if nothing matched. */
-  final int found(boolean hasFound, FilterOptions filters) {
-    if (!hasFound) {
+  final int searchExitCode(boolean hasMatches, FilterOptions filters) {
+    if (!hasMatches) {
       err().println(filters.noMatchMessage());
     }
-    return hasFound ? Exit.OK : Exit.NO_MATCH;
+    return hasMatches ? Exit.OK : Exit.NO_MATCH;
   }
 
   final ParameterException usageError(String message) {

@@ -22,10 +22,11 @@ final class Times {
 
   private Times() {}
 
-  static String text(Duration time) {
-    return time.toDays() > 0
-        ? "%dd %02dh".formatted(time.toDays(), time.toHoursPart())
-        : "%02d:%02d:%02d".formatted(time.toHours(), time.toMinutesPart(), time.toSecondsPart());
+  static String text(Duration duration) {
+    return duration.toDays() > 0
+        ? "%dd %02dh".formatted(duration.toDays(), duration.toHoursPart())
+        : "%02d:%02d:%02d"
+            .formatted(duration.toHours(), duration.toMinutesPart(), duration.toSecondsPart());
   }
 
   /** Formats a table cell. Instants use the local time zone. */
@@ -37,13 +38,13 @@ final class Times {
   static final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-      Matcher length = DURATION.matcher(text);
-      if (!length.matches()) {
+      Matcher matcher = DURATION.matcher(text);
+      if (!matcher.matches()) {
         throw new TypeConversionException(
             "'" + text + "' is not a duration such as 90s, 15m, 24h or 30d");
       }
-      long amount = Long.parseLong(length.group(1));
-      return switch (length.group(2)) {
+      long amount = Long.parseLong(matcher.group(1));
+      return switch (matcher.group(2)) {
         case "s" -> Duration.ofSeconds(amount);
         case "m" -> Duration.ofMinutes(amount);
         case "h" -> Duration.ofHours(amount);

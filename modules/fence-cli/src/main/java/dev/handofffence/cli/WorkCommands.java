@@ -58,7 +58,7 @@ final class WorkCommands {
     public Integer call() {
       Rows jobs = Output.jobs(list(filters, limit, "Raise --limit or add a filter."));
       jobs.print(out(), asJson);
-      return found(!jobs.isEmpty(), filters);
+      return searchExitCode(!jobs.isEmpty(), filters);
     }
   }
 
@@ -85,7 +85,7 @@ final class WorkCommands {
       for (WorkView work : jobs) {
         show(operator.details(work));
       }
-      return found(!jobs.isEmpty(), filters);
+      return searchExitCode(!jobs.isEmpty(), filters);
     }
 
     private Optional<String> result(WorkView work) {
@@ -154,7 +154,7 @@ final class WorkCommands {
           work.revision(),
           details.effect() != Effect.NO && work.status() == WorkStatus.FAILED
               ? "the job may have had an effect; see fence conflicts list and fence failover list"
-              : Output.next(work),
+              : Output.nextStep(work),
           asJson ? history : null);
       fields.printOne(out(), asJson);
       if (!asJson) {
@@ -205,7 +205,7 @@ final class WorkCommands {
       } else if (rows.isEmpty() && !jobs.isEmpty()) {
         err().println("No exception is stored.");
       }
-      return found(!jobs.isEmpty(), filters);
+      return searchExitCode(!jobs.isEmpty(), filters);
     }
   }
 

@@ -61,13 +61,13 @@ final class WorkerCommands {
     final int execute() {
       List<WorkerView> running =
           operator().workers().stream()
-              .filter(known -> known.stoppedAt().isEmpty())
+              .filter(candidate -> candidate.stoppedAt().isEmpty())
               .filter(
-                  known ->
-                      known.displayName().equals(worker)
-                          || known.workerId().toString().equals(worker))
+                  candidate ->
+                      candidate.displayName().equals(worker)
+                          || candidate.workerId().toString().equals(worker))
               .toList();
-      long updated = running.stream().filter(known -> send(known.workerId())).count();
+      long updated = running.stream().filter(candidate -> send(candidate.workerId())).count();
       if (updated == 0) {
         err().println("No running worker has this ID or name. See fence workers list.");
         return Exit.NO_MATCH;

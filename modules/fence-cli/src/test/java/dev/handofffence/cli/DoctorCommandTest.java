@@ -59,14 +59,14 @@ class DoctorCommandTest {
           REVOKE SELECT ON durable.contract FROM %p_runtime                                | lacks runtime privileges             | migrate
           GRANT DELETE ON durable.work TO %p_operator                                      | does not need: DELETE on work        | migrate
           """)
-  void misconfiguration_isReportedWithAWorkingFix(String fault, String named, String fix)
-      throws IOException {
-    SHELL.sql(fault);
+  void misconfiguration_isReportedWithAWorkingFix(
+      String misconfiguration, String expectedMessage, String fix) throws IOException {
+    SHELL.sql(misconfiguration);
 
     List<JsonNode> findings = findings();
 
     assertThat(findings).hasSize(1);
-    assertThat(findings.get(0).get("message").asText()).contains(named);
+    assertThat(findings.get(0).get("message").asText()).contains(expectedMessage);
     if (fix.equals("sql")) {
       SHELL.sql(findings.get(0).get("fix").asText().replaceFirst(";.*", ""));
     } else {
@@ -158,23 +158,23 @@ class DoctorCommandTest {
   @Test
   void missingSchema_isReported() {
     try (Shell empty = new Shell()) {
-      Shell.Result response = empty.fence("doctor");
+      Shell.Result result = empty.fence("doctor");
 
-      assertThat(response.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
-      assertThat(response.out()).contains("The durable schema is missing");
+      assertThat(result.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+      assertThat(result.out()).contains("The durable schema is missing");
     }
   }
 
   /** Ignores durability settings, which test servers turn off. */
-  private static List<JsonNode> findings(String... more) throws IOException {
+  private static List<JsonNode> findings(String... extraArguments) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("doctor", "--json"));
-    arguments.addAll(List.of(more));
+    arguments.addAll(List.of(extraArguments));
     return findings(SHELL.fence(arguments.toArray(String[]::new)));
   }
 
-  private static List<JsonNode> findings(Shell.Result response) throws IOException {
+  private static List<JsonNode> findings(Shell.Result result) throws IOException {
     List<JsonNode> findings = new ArrayList<>();
-    JSON.readTree(response.out())
+    JSON.readTree(result.out())
         .forEach(
             finding -> {
               if (!finding.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {

@@ -56,11 +56,11 @@ final class FakePooler implements AutoCloseable {
             client.getInputStream().transferTo(server.getOutputStream());
             server.close();
           });
-      start(() -> response(server, client));
+      start(() -> relayResponses(server, client));
     }
   }
 
-  private static void response(Socket server, Socket client) throws IOException {
+  private static void relayResponses(Socket server, Socket client) throws IOException {
     DataInputStream in = new DataInputStream(server.getInputStream());
     DataOutputStream out = new DataOutputStream(client.getOutputStream());
     while (true) {

@@ -190,9 +190,9 @@ class FenceTest {
     run("batch-1", "lost");
     run("batch-2", "lost");
 
-    Shell.Result one = SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "1");
-    assertThat(one.out()).contains("batch-2", "NEEDS_ATTENTION").doesNotContain("batch-1");
-    assertThat(one.err()).contains("Showing only the newest 1");
+    Shell.Result truncated = SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "1");
+    assertThat(truncated.out()).contains("batch-2", "NEEDS_ATTENTION").doesNotContain("batch-1");
+    assertThat(truncated.err()).contains("Showing only the newest 1");
     assertThat(SHELL.fence("work", "list", "--key-prefix", "batch-", "--limit", "2").err())
         .isEmpty();
     for (String key : List.of("batch-1", "batch-2")) {
@@ -223,9 +223,9 @@ class FenceTest {
         .contains("manual_resolution");
     assertThat(SHELL.fence("work", "retry", "order-4711", "--reason", "again"))
         .satisfies(
-            response -> {
-              assertThat(response.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
-              assertThat(response.out()).contains("0 changed").contains("DUR117");
+            result -> {
+              assertThat(result.exit()).isEqualTo(Exit.PROBLEMS_FOUND);
+              assertThat(result.out()).contains("0 changed").contains("DUR117");
             });
 
     assertThat(SHELL.fence("work", "show", "order-4711").out())
@@ -306,18 +306,18 @@ class FenceTest {
 
   @Test
   void partialKey_doesNotMatch() {
-    Shell.Result response = SHELL.fence("work", "show", "4711");
+    Shell.Result result = SHELL.fence("work", "show", "4711");
 
-    assertThat(response.exit()).isEqualTo(Exit.NO_MATCH);
-    assertThat(response.err()).contains("Keys must match exactly");
+    assertThat(result.exit()).isEqualTo(Exit.NO_MATCH);
+    assertThat(result.err()).contains("Keys must match exactly");
   }
 
   @Test
   void commandWithoutAFilter_requiresAll() {
-    Shell.Result response = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
+    Shell.Result result = SHELL.fence("work", "cancel", "--reason", "a slip of the finger");
 
-    assertThat(response.exit()).isEqualTo(Exit.USAGE);
-    assertThat(response.err()).contains("--all");
+    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.err()).contains("--all");
   }
 
   @Test
@@ -372,8 +372,8 @@ class FenceTest {
     assertThat(Shell.run(Map.of()).out()).contains("doctor");
   }
 
-  private static JsonNode json(Shell.Result response) throws IOException {
-    return new ObjectMapper().readTree(response.out());
+  private static JsonNode json(Shell.Result result) throws IOException {
+    return new ObjectMapper().readTree(result.out());
   }
 
   @Test
@@ -396,10 +396,10 @@ class FenceTest {
 
   @Test
   void initWithAnotherPrefix_isRefused() {
-    Shell.Result response = SHELL.fence("init", "--prefix", "mistyped");
+    Shell.Result result = SHELL.fence("init", "--prefix", "mistyped");
 
-    assertThat(response.exit()).isEqualTo(Exit.USAGE);
-    assertThat(response.err()).contains("Pass their --prefix");
+    assertThat(result.exit()).isEqualTo(Exit.USAGE);
+    assertThat(result.err()).contains("Pass their --prefix");
   }
 
   @Test

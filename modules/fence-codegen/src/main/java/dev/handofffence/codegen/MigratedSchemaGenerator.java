@@ -46,12 +46,12 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 public final class MigratedSchemaGenerator extends JavaGenerator {
 
-  private static final String SERVER = "FENCE_CODEGEN_URL";
-  private static final String HISTORY = "flyway_schema_history";
-  private static final String LIBRARY = "durable";
+  private static final String URL_SETTING = "FENCE_CODEGEN_URL";
+  private static final String HISTORY_TABLE = "flyway_schema_history";
+  private static final String LIBRARY_SCHEMA = "durable";
 
   /** The part of the library's schema that applications may use. */
-  private static final String PUBLISHED = "work_status|read_scope";
+  private static final String PUBLIC_OBJECTS = "work_status|read_scope";
 
   @Override
   public void generate(Database database) {
@@ -72,7 +72,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
         return;
       }
       Files.deleteIfExists(inputsFile);
-      database.addFilter(definition -> definition.getName().equals(HISTORY));
+      database.addFilter(definition -> definition.getName().equals(HISTORY_TABLE));
       generateOnServer(database, migrations);
       Files.writeString(inputsFile, inputs);
     } catch (IOException e) {
@@ -109,21 +109,21 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
 
   private void generateOnServer(Database database, Path migrations)
       throws IOException, SQLException {
-    String server = System.getProperty(SERVER, System.getenv(SERVER));
-    if (server == null) {
+    String serverUrl = System.getProperty(URL_SETTING, System.getenv(URL_SETTING));
+    if (serverUrl == null) {
       try (EmbeddedPostgres embedded = startEmbedded()) {
         generateFrom(embedded.getPostgresDatabase(), database, migrations);
       }
       return;
     }
     String name = "codegen_" + UUID.randomUUID().toString().replace("-", "");
-    execute(server, "CREATE DATABASE " + name);
+    execute(serverUrl, "CREATE DATABASE " + name);
     try {
-      PGSimpleDataSource source = dataSource(server);
+      PGSimpleDataSource source = dataSource(serverUrl);
       source.setDatabaseName(name);
       generateFrom(source, database, migrations);
     } finally {
-      execute(server, "DROP DATABASE " + name + " WITH (FORCE)");
+      execute(serverUrl, "DROP DATABASE " + name + " WITH (FORCE)");
     }
   }
 
@@ -133,21 +133,21 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     } catch (IOException | RuntimeException e) {
       throw new IllegalStateException(
           "Cannot start embedded PostgreSQL. Set "
-              + SERVER
+              + URL_SETTING
               + " to the JDBC URL of a server where a database may be created,"
               + " such as jdbc:postgresql://localhost/postgres?user=postgres&password=...",
           e);
     }
   }
 
-  private static PGSimpleDataSource dataSource(String server) {
+  private static PGSimpleDataSource dataSource(String serverUrl) {
     PGSimpleDataSource source = new PGSimpleDataSource();
-    source.setUrl(server);
+    source.setUrl(serverUrl);
     return source;
   }
 
-  private static void execute(String server, String sql) throws SQLException {
-    try (Connection connection = dataSource(server).getConnection();
+  private static void execute(String serverUrl, String sql) throws SQLException {
+    try (Connection connection = dataSource(serverUrl).getConnection();
         var statement = connection.createStatement()) {
       statement.execute(sql);
     }
@@ -156,11 +156,11 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   private void generateFrom(DataSource source, Database database, Path migrations)
       throws SQLException {
     String schema = database.getInputSchemata().get(0);
-    boolean isApplication = !schema.equals(LIBRARY); // false in the library's own build
+    boolean isApplication = !schema.equals(LIBRARY_SCHEMA); // false in the library's own build
     if (isApplication) {
       flyway(source)
           .locations("classpath:dev/handofffence/codegen/migration")
-          .schemas(LIBRARY)
+          .schemas(LIBRARY_SCHEMA)
           .load()
           .migrate();
     }
@@ -174,12 +174,12 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
       database.setConnection(connection);
       super.generate(database);
       if (isApplication) {
-        generatePublished(connection);
+        generateLibraryTypes(connection);
       }
     }
   }
 
-  private void generatePublished(Connection connection) {
+  private void generateLibraryTypes(Connection connection) {
     GenerationTool tool = new GenerationTool();
     tool.setConnection(connection);
     try {
@@ -189,8 +189,8 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
                   new Generator()
                       .withDatabase(
                           new org.jooq.meta.jaxb.Database()
-                              .withInputSchema(LIBRARY)
-                              .withIncludes(PUBLISHED)
+                              .withInputSchema(LIBRARY_SCHEMA)
+                              .withIncludes(PUBLIC_OBJECTS)
                               .withForcedTypes(
                                   new ForcedType()
                                       .withUserType("dev.handofffence.WorkState")
@@ -201,7 +201,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
                                       .withIncludeTypes("timestamptz")))
                       .withTarget(
                           new Target()
-                              .withPackageName(getTargetPackage() + "." + LIBRARY)
+                              .withPackageName(getTargetPackage() + "." + LIBRARY_SCHEMA)
                               .withDirectory(getTargetDirectory()))));
     } catch (Exception e) {
       throw new IllegalStateException("Cannot generate the types of the library's schema", e);
@@ -212,7 +212,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     return Flyway.configure(MigratedSchemaGenerator.class.getClassLoader())
         .loggers("slf4j")
         .dataSource(source)
-        .table(HISTORY)
+        .table(HISTORY_TABLE)
         .outputQueryResults(false)
         .failOnMissingLocations(true);
   }

@@ -98,7 +98,7 @@ enum Action {
         value);
   }
 
-  /** Whether the action lacks a valid time that it needs. */
+  /** Whether this is a reschedule without a valid start time. */
   boolean lacksTime(String runAt) {
     return this == RESCHEDULE && parseTime(runAt).isEmpty();
   }

@@ -20,7 +20,7 @@ import java.util.Optional;
 final class BulkActionPage {
 
   /** Each checkbox has its own name, because a request keeps one value per name. */
-  private static final String ROW = "row.";
+  private static final String ROW_FIELD_PREFIX = "row.";
 
   private final PageContext context;
   private final Selection selection;
@@ -35,7 +35,7 @@ final class BulkActionPage {
   static Html checkbox(WorkView work) {
     return Html.of(
         "<input type=\"checkbox\" form=\"actions\" name=\"{}\" value=\"{}\" aria-label=\"Select {}\"{}>",
-        ROW + work.workId(),
+        ROW_FIELD_PREFIX + work.workId(),
         PreviewedJobs.encode(
             List.of(new WorkRevision(work.scope(), work.workId(), work.revision()))),
         work.key(),
@@ -46,7 +46,7 @@ final class BulkActionPage {
 
   private List<WorkRevision> selectedRows() {
     return context.request().parameters().entrySet().stream()
-        .filter(field -> field.getKey().startsWith(ROW))
+        .filter(field -> field.getKey().startsWith(ROW_FIELD_PREFIX))
         .flatMap(field -> PreviewedJobs.decode(field.getValue()).stream())
         .distinct()
         .toList();
@@ -104,7 +104,7 @@ final class BulkActionPage {
     WorkOperator operator = context.operator();
     if (jobs.isPresent()) {
       WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(jobs.get()));
-      return done(action.get().execute(operator, previewed, null, runAt, audit));
+      return resultPage(action.get().execute(operator, previewed, null, runAt, audit));
     }
     WorkFilter filter =
         selection.isEmpty() || request.parameter("rows").isPresent()
@@ -115,7 +115,7 @@ final class BulkActionPage {
           400,
           "/work",
           "Preview",
-          Html.of("{}{}", Layout.notice("bad", "Select at least one job."), back()));
+          Html.of("{}{}", Layout.notice("bad", "Select at least one job."), backLink()));
     }
     return preview(
         action.get(), action.get().execute(operator.dryRun(), filter, null, runAt, audit));
@@ -149,9 +149,9 @@ final class BulkActionPage {
             action.bulkLabel());
   }
 
-  private ConsoleResponse preview(Action action, CommandResult outcome) {
+  private ConsoleResponse preview(Action action, CommandResult result) {
     List<Html> counts =
-        outcome.preview().counts().entrySet().stream()
+        result.preview().counts().entrySet().stream()
             .map(
                 group ->
                     Html.of(
@@ -167,28 +167,28 @@ final class BulkActionPage {
             <section><h2>{}: {}</h2><dl>{}{}<dt>Reason</dt><dd>{}</dd>{}</dl>{}</section>
             {}{}""",
             action.bulkLabel(),
-            Labels.count(outcome.changed(), "job would change", "jobs would change"),
-            selection.described(),
+            Labels.count(result.changed(), "job would change", "jobs would change"),
+            selection.describe(),
             action == Action.RESCHEDULE ? Layout.fact("New start time (UTC)", runAt) : Html.EMPTY,
             context.request().parameter("reason").orElse(""),
             counts,
-            confirmation(action, PreviewedJobs.encode(outcome.preview().jobs())),
-            refused(outcome),
-            back()));
+            confirmation(action, PreviewedJobs.encode(result.preview().jobs())),
+            refused(result),
+            backLink()));
   }
 
-  private ConsoleResponse done(CommandResult outcome) {
+  private ConsoleResponse resultPage(CommandResult result) {
     return context.page(
         "/work",
         "Done",
         Html.of(
             "{}{}{}",
-            Layout.notice("good", Labels.count(outcome.changed(), "job changed", "jobs changed")),
-            refused(outcome),
-            back()));
+            Layout.notice("good", Labels.count(result.changed(), "job changed", "jobs changed")),
+            refused(result),
+            backLink()));
   }
 
-  private Html back() {
+  private Html backLink() {
     return Html.of(
         "<p><a href=\"{}?{}\">Back to the search</a></p>",
         context.path("/work"),
@@ -196,14 +196,14 @@ final class BulkActionPage {
   }
 
   /** Renders the refused jobs by problem. */
-  static Html refused(CommandResult outcome) {
-    if (outcome.refused().isEmpty()) {
+  static Html refused(CommandResult result) {
+    if (result.refused().isEmpty()) {
       return Html.EMPTY;
     }
     return Layout.table(
         "Refused jobs",
         List.of("Refused jobs", "Reason", "Fix", "Code"),
-        outcome.refused().entrySet().stream().map(BulkActionPage::row).toList());
+        result.refused().entrySet().stream().map(BulkActionPage::row).toList());
   }
 
   private static List<Object> row(Map.Entry<Problem, Long> refused) {

@@ -18,7 +18,7 @@ record Chart(List<Bucket> buckets, List<Series> series) {
       DateTimeFormatter.ofPattern("HH:mm", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private static final int HEIGHT = 120;
-  private static final int STEP = 10;
+  private static final int BAR_SPACING = 10;
 
   /** A layer of the bars. Its value is empty where there is no data. */
   record Series(String name, String cssClass, Function<Bucket, Optional<Long>> value) {
@@ -38,7 +38,7 @@ record Chart(List<Bucket> buckets, List<Series> series) {
 
   Html render(String title) {
     long peak = buckets.stream().mapToLong(this::total).max().orElse(0);
-    long top = axisMaximum(peak);
+    long axisMax = axisMaximum(peak);
     return Html.of(
         """
         <div class="chart">
@@ -49,13 +49,13 @@ record Chart(List<Bucket> buckets, List<Series> series) {
         </div>
         <ul class="legend">{}</ul>
         """,
-        Labels.count(top),
-        Labels.count(top / 2),
-        buckets.size() * STEP,
+        Labels.count(axisMax),
+        Labels.count(axisMax / 2),
+        buckets.size() * BAR_SPACING,
         HEIGHT,
         title,
         Labels.count(peak),
-        IntStream.range(0, buckets.size()).mapToObj(index -> bar(index, top)).toList(),
+        IntStream.range(0, buckets.size()).mapToObj(index -> bar(index, axisMax)).toList(),
         TIME.format(buckets.get(0).start()),
         TIME.format(buckets.get(buckets.size() / 2).start()),
         series.stream()
@@ -76,21 +76,21 @@ record Chart(List<Bucket> buckets, List<Series> series) {
     return series.stream().mapToLong(each -> each.at(bucket)).sum();
   }
 
-  private Html bar(int index, long top) {
+  private Html bar(int index, long axisMax) {
     Bucket bucket = buckets.get(index);
     List<Html> layers = new ArrayList<>();
     long y = HEIGHT;
     for (Series each : series) {
       if (each.at(bucket) > 0) {
-        long height = Math.max(1, each.at(bucket) * HEIGHT / top);
+        long height = Math.max(1, each.at(bucket) * HEIGHT / axisMax);
         y -= height;
         layers.add(
             Html.of(
                 "<rect class=\"{}\" x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\"/>",
                 each.cssClass,
-                index * STEP + 1,
+                index * BAR_SPACING + 1,
                 y,
-                STEP - 2,
+                BAR_SPACING - 2,
                 height));
       }
     }
@@ -99,8 +99,8 @@ record Chart(List<Bucket> buckets, List<Series> series) {
         TIME.format(bucket.start()),
         series.stream().map(each -> "\n" + each.name + ": " + each.text(bucket)).toList(),
         series.get(0).value.apply(bucket).isPresent() ? "slot" : "gap",
-        index * STEP,
-        STEP,
+        index * BAR_SPACING,
+        BAR_SPACING,
         layers);
   }
 }

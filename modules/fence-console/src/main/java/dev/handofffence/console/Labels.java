@@ -22,7 +22,7 @@ final class Labels {
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private static final int UNLIMITED_ATTEMPTS = 1_000;
-  private static final int LONG_KEY = 36;
+  private static final int MAX_KEY_LENGTH = 36;
 
   private Labels() {}
 
@@ -73,8 +73,8 @@ final class Labels {
     return value.name().charAt(0) + lower(value).substring(1).replace('_', ' ');
   }
 
-  static String count(long number, String one, String many) {
-    return count(number) + " " + (number == 1 ? one : many);
+  static String count(long number, String singular, String plural) {
+    return count(number) + " " + (number == 1 ? singular : plural);
   }
 
   static String count(long number) {
@@ -83,9 +83,11 @@ final class Labels {
 
   /** Abbreviates the middle of a long key. */
   static String shortened(String key) {
-    return key.length() <= LONG_KEY
+    return key.length() <= MAX_KEY_LENGTH
         ? key
-        : key.substring(0, LONG_KEY / 2) + "…" + key.substring(key.length() - LONG_KEY / 2);
+        : key.substring(0, MAX_KEY_LENGTH / 2)
+            + "…"
+            + key.substring(key.length() - MAX_KEY_LENGTH / 2);
   }
 
   static Html timestamp(Instant timestamp) {

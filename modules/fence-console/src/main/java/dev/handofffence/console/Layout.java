@@ -123,10 +123,10 @@ final class Layout {
   }
 
   private static Html row(List<String> columns, List<Object> cells) {
-    List<Html> others = new ArrayList<>();
+    List<Html> dataCells = new ArrayList<>();
     for (int i = 1; i < cells.size(); i++) {
-      others.add(Html.of("<td data-column=\"{}\">{}</td>", columns.get(i), cells.get(i)));
+      dataCells.add(Html.of("<td data-column=\"{}\">{}</td>", columns.get(i), cells.get(i)));
     }
-    return Html.of("<tr><th scope=\"row\">{}</th>{}</tr>\n", cells.get(0), others);
+    return Html.of("<tr><th scope=\"row\">{}</th>{}</tr>\n", cells.get(0), dataCells);
   }
 }

@@ -21,7 +21,7 @@ final class NeedsAttentionPage {
   private static final int MAX_CONFLICTS = 25;
   private static final String FAILED = "Failed";
 
-  private final List<Html> parts = new ArrayList<>();
+  private final List<Html> sections = new ArrayList<>();
 
   private final PageContext context;
 
@@ -31,38 +31,38 @@ final class NeedsAttentionPage {
 
   ConsoleResponse show() {
     List<WorkCount> counts = context.operator().counts();
-    failovers();
-    conflicts();
-    jobs(
+    addFailovers();
+    addConflicts();
+    addJobs(
         "Retrying",
         "Attempts keep failing. Many jobs with one code usually indicate an outage.",
         counts.stream().filter(count -> count.status() == WorkStatus.RETRYING));
-    stopped();
-    calls();
-    jobs(
+    addPausesAndHolds();
+    addFailingCalls();
+    addJobs(
         "Waiting for a decision",
         "These jobs cannot continue without an operator or a reconciler.",
         counts.stream().filter(count -> count.status() == WorkStatus.NEEDS_ATTENTION));
-    jobs(
+    addJobs(
         "Long-running",
         "The oldest attempt started over five minutes ago.",
         late(counts, WorkStatus.RUNNING));
-    jobs(
+    addJobs(
         "Overdue",
         "The oldest job has been due for over five minutes. Check pauses, limits and workers.",
         late(counts, WorkStatus.QUEUED));
-    workers();
-    if (parts.isEmpty()) {
-      parts.add(Layout.notice("good", "Nothing is stuck."));
+    addWorkers();
+    if (sections.isEmpty()) {
+      sections.add(Layout.notice("good", "Nothing is stuck."));
     }
-    jobs(
+    addJobs(
         FAILED,
         Html.of(
             "After an outage, retry the {}. A bulk retry skips the provider's rejections.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
         counts.stream().filter(count -> count.status() == WorkStatus.FAILED));
     return context.page(
-        "/attention", "Needs attention", Html.of("<div class=\"attention\">{}</div>", parts));
+        "/attention", "Needs attention", Html.of("<div class=\"attention\">{}</div>", sections));
   }
 
   private static Stream<WorkCount> late(List<WorkCount> counts, WorkStatus status) {
@@ -70,10 +70,10 @@ final class NeedsAttentionPage {
         .filter(count -> count.status() == status && count.age().compareTo(LATE_AFTER) > 0);
   }
 
-  private void jobs(String title, Object advice, Stream<WorkCount> matching) {
+  private void addJobs(String title, Object advice, Stream<WorkCount> matching) {
     List<WorkCount> counts = matching.toList();
     boolean isRetrying = counts.stream().allMatch(count -> count.status() == WorkStatus.RETRYING);
-    add(
+    addSection(
         title,
         counts.stream().mapToLong(WorkCount::count).sum(),
         advice,
@@ -94,19 +94,19 @@ final class NeedsAttentionPage {
         Labels.duration(count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age()));
   }
 
-  private void failovers() {
+  private void addFailovers() {
     List<FailoverView> open =
         context.operator().failovers().stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
             .toList();
-    add(
+    addSection(
         "Database failovers",
         open.size(),
         Html.of("Commits may have been lost. {}.", context.link("/store", "Review the failover")),
         FailoverSection.table(open));
   }
 
-  private void conflicts() {
+  private void addConflicts() {
     List<WorkConflict> open = context.operator().conflicts();
     List<List<Object>> rows =
         open.stream()
@@ -118,7 +118,7 @@ final class NeedsAttentionPage {
                         Labels.conflict(conflict.kind()),
                         Labels.timestamp(conflict.recordedAt())))
             .toList();
-    add(
+    addSection(
         "Conflicts",
         open.size(),
         "A reported outcome contradicts the job's record."
@@ -126,7 +126,7 @@ final class NeedsAttentionPage {
         Layout.table("Conflicts", List.of("Key", "Reason", "Reported"), rows));
   }
 
-  private void stopped() {
+  private void addPausesAndHolds() {
     List<List<Object>> rows = new ArrayList<>();
     for (PauseView pause : context.operator().pauses()) {
       rows.add(
@@ -144,7 +144,7 @@ final class NeedsAttentionPage {
             provider ->
                 rows.add(
                     List.of(ProvidersPage.name(provider.target()), ProvidersPage.state(provider))));
-    add(
+    addSection(
         "On hold",
         rows.size(),
         Html.of(
@@ -152,7 +152,7 @@ final class NeedsAttentionPage {
         Layout.table("On hold", List.of("Jobs", "Reason"), rows));
   }
 
-  private void calls() {
+  private void addFailingCalls() {
     List<FailingCall.Count> counts = context.operator().failingCallCounts();
     List<List<Object>> rows =
         counts.stream()
@@ -165,14 +165,14 @@ final class NeedsAttentionPage {
                             "/calls?contract=" + count.contract(),
                             Labels.count(count.count(), "call", "calls"))))
             .toList();
-    add(
+    addSection(
         "Failing callbacks and reconcilers",
         counts.stream().mapToLong(FailingCall.Count::count).sum(),
         "Your application has not processed the outcomes of these jobs.",
         Layout.table("Failing calls", List.of("Contract", "Call", "Failing"), rows));
   }
 
-  private void workers() {
+  private void addWorkers() {
     List<List<Object>> rows =
         context.operator().workers().stream()
             .filter(worker -> worker.stoppedAt().isEmpty())
@@ -184,16 +184,16 @@ final class NeedsAttentionPage {
                         WorkersPage.pill(worker),
                         Labels.duration(worker.sinceHeartbeat())))
             .toList();
-    add(
+    addSection(
         "Workers",
         rows.size(),
         "The jobs of a lost worker are recovered when their leases expire.",
         Layout.table("Workers", List.of("Worker", "State", "Heartbeat age"), rows));
   }
 
-  private void add(String title, long count, Object advice, Html table) {
+  private void addSection(String title, long count, Object advice, Html table) {
     if (count > 0) {
-      parts.add(
+      sections.add(
           Layout.section(
               Html.of(
                   "{} {}",

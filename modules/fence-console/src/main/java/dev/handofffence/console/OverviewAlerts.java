@@ -21,11 +21,11 @@ final class OverviewAlerts {
   }
 
   static List<Html> of(PageContext context, WorkStatistics statistics) {
-    OverviewAlerts found = new OverviewAlerts(context);
-    found.addStoreProblems(statistics);
-    found.addOutages(statistics);
-    found.addDelays();
-    return found.alerts;
+    OverviewAlerts collector = new OverviewAlerts(context);
+    collector.addStoreProblems(statistics);
+    collector.addOutages(statistics);
+    collector.addDelays();
+    return collector.alerts;
   }
 
   private void addStoreProblems(WorkStatistics statistics) {

@@ -73,10 +73,10 @@ final class OverviewPage {
         : "&" + name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
   }
 
-  private String url(Period shown, String name, boolean refresh) {
+  private String url(Period targetPeriod, String name, boolean refresh) {
     return context.path(
         "/?period="
-            + Labels.lower(shown)
+            + Labels.lower(targetPeriod)
             + parameter("contract", name)
             + (refresh ? "" : "&refresh=off"));
   }

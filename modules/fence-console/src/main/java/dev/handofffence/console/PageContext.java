@@ -16,8 +16,8 @@ record PageContext(
   }
 
   /** Prefixes a path with the base path. */
-  String path(String below) {
-    return request.basePath() + below;
+  String path(String relativePath) {
+    return request.basePath() + relativePath;
   }
 
   /** Returns the hidden CSRF fields of a form. */
@@ -26,8 +26,8 @@ record PageContext(
         "{}{}", tokens.fields(request.user(), subject), Html.hidden(request.formFields()));
   }
 
-  Html link(String below, Object text) {
-    return Html.of("<a href=\"{}\">{}</a>", path(below), text);
+  Html link(String relativePath, Object text) {
+    return Html.of("<a href=\"{}\">{}</a>", path(relativePath), text);
   }
 
   Html link(WorkView work) {
@@ -35,14 +35,14 @@ record PageContext(
   }
 
   /** Renders a signed form that asks for a reason, or nothing for a read-only user. */
-  Html form(String below, String subject, Object fields, Object buttons) {
+  Html form(String relativePath, String subject, Object fields, Object buttons) {
     return canOperate()
         ? Html.of(
             """
     <form class="inline" method="post" action="{}">{}{}
     <label class="grow">Reason<input name="reason" required maxlength="2000"></label>{}</form>
     """,
-            path(below),
+            path(relativePath),
             token(subject),
             fields,
             buttons)

@@ -48,7 +48,7 @@ final class ProvidersPage {
     pauses.forEach(
         pause ->
             parts.add(
-                resumable(
+                resumeSection(
                     pause.target(),
                     Html.of(
                         "Paused by {} at {}: {}",
@@ -57,7 +57,7 @@ final class ProvidersPage {
                         pause.reason()))));
     providers.stream()
         .filter(ProvidersPage::isHeld)
-        .forEach(provider -> parts.add(resumable(provider.target(), state(provider))));
+        .forEach(provider -> parts.add(resumeSection(provider.target(), state(provider))));
     if (providers.isEmpty()) {
       parts.add(Layout.notice("plain", "No job has been enqueued yet."));
     } else {
@@ -146,7 +146,7 @@ final class ProvidersPage {
         provider.limit() + (provider.overridden() ? " (override)" : ""));
   }
 
-  private Html resumable(FlowTarget target, Html why) {
+  private Html resumeSection(FlowTarget target, Html explanation) {
     String jobs =
         target
             .provider()
@@ -156,7 +156,7 @@ final class ProvidersPage {
     return Html.of(
         "<section class=\"alert\"><h2>{}</h2><p>{}</p>{}</section>\n",
         name(target),
-        why,
+        explanation,
         context.form(
             PATH,
             PATH,
@@ -254,20 +254,20 @@ final class ProvidersPage {
   }
 
   private Limit limit() {
-    Optional<Limit> concurrency = number("concurrency").map(Limit::concurrency);
-    return number("rate")
+    Optional<Limit> concurrency = intParameter("concurrency").map(Limit::concurrency);
+    return intParameter("rate")
         .map(
             rate ->
                 concurrency
                     .orElse(Limit.none())
-                    .andRate(rate, Duration.ofSeconds(number("seconds").orElse(1))))
+                    .andRate(rate, Duration.ofSeconds(intParameter("seconds").orElse(1))))
         .or(() -> concurrency)
         .orElseThrow(
             () ->
                 new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
   }
 
-  private Optional<Integer> number(String name) {
+  private Optional<Integer> intParameter(String name) {
     try {
       return context.request().parameter(name).map(Integer::valueOf);
     } catch (NumberFormatException e) {

@@ -42,10 +42,10 @@ final class SearchPage {
 
   ConsoleResponse show() {
     WorkFilter filter;
-    List<WorkView> found;
+    List<WorkView> matches;
     try {
       filter = selection.filter(context.operator());
-      found = context.operator().list(filter, limit);
+      matches = context.operator().list(filter, limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
         throw e;
@@ -56,8 +56,8 @@ final class SearchPage {
           "Jobs",
           Html.of("{}{}", form(), Layout.notice("bad", String.valueOf(e.getMessage()))));
     }
-    if (found.size() == 1 && filter.namesJobs()) {
-      return ConsoleResponse.redirect(context.path(WorkPage.PATH + found.get(0).workId()));
+    if (matches.size() == 1 && filter.namesJobs()) {
+      return ConsoleResponse.redirect(context.path(WorkPage.PATH + matches.get(0).workId()));
     }
     return context.page(
         "/work",
@@ -69,7 +69,7 @@ final class SearchPage {
             filter
                 .keyPrefix()
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
-            results(found)));
+            results(matches)));
   }
 
   private Html form() {
@@ -115,40 +115,43 @@ final class SearchPage {
   }
 
   private List<Html> periods() {
-    String chosen = selection.get(Selection.SINCE);
+    String selected = selection.get(Selection.SINCE);
     return Stream.concat(Stream.of(""), Selection.PERIODS.keySet().stream())
         .map(
             value ->
                 Html.of(
                     "<option value=\"{}\"{}>{}</option>",
                     value,
-                    value.equals(chosen) ? Html.of(" selected") : Html.EMPTY,
+                    value.equals(selected) ? Html.of(" selected") : Html.EMPTY,
                     value.isEmpty() ? "at any time" : "last " + value))
         .toList();
   }
 
-  private Html results(List<WorkView> found) {
-    if (found.isEmpty()) {
+  private Html results(List<WorkView> matches) {
+    if (matches.isEmpty()) {
       return Layout.notice("plain", "No jobs match.");
     }
     boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}",
-        number(found.size()),
+        matchSummary(matches.size()),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
-        Layout.table("Jobs", COLUMNS, found.stream().map(this::row).toList()),
+        Layout.table("Jobs", COLUMNS, matches.stream().map(this::row).toList()),
         canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
 
-  private Html number(int found) {
-    if (found < limit) {
-      return Html.of("{}", Labels.count(found, "job matches", "jobs match"));
+  private Html matchSummary(int matches) {
+    if (matches < limit) {
+      return Html.of("{}", Labels.count(matches, "job matches", "jobs match"));
     } else if (limit == MAX_LIMIT) {
       return Html.of("The newest {} matches", MAX_LIMIT);
     }
-    String all = context.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
+    String showAllUrl = context.path("/work") + "?" + selection.query() + "&" + MORE + "=1";
     return Html.of(
-        "The newest {} matches (<a href=\"{}\">show up to {}</a>)", DEFAULT_LIMIT, all, MAX_LIMIT);
+        "The newest {} matches (<a href=\"{}\">show up to {}</a>)",
+        DEFAULT_LIMIT,
+        showAllUrl,
+        MAX_LIMIT);
   }
 
   private Html details(WorkView work) {

@@ -91,16 +91,16 @@ record Selection(Map<String, String> fields) {
         .collect(Collectors.joining("&"));
   }
 
-  List<Html> described() {
-    List<Html> described = new ArrayList<>();
+  List<Html> describe() {
+    List<Html> entries = new ArrayList<>();
     fields.forEach(
         (name, value) ->
-            described.add(
+            entries.add(
                 Html.of(
                     "<dt>{}</dt><dd>{}</dd>\n",
                     LABELS.getOrDefault(name, name),
                     name.equals(SINCE) ? "last " + value : value)));
-    return described;
+    return entries;
   }
 
   List<Html> hidden() {

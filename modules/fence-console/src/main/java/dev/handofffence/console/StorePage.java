@@ -12,7 +12,7 @@ import java.util.UUID;
 /** Shows diagnostics and the active epoch, and releases jobs after a rotation. */
 final class StorePage {
 
-  private static final Duration OLD_TRANSACTION = Duration.ofMinutes(1);
+  private static final Duration MAX_TRANSACTION_AGE = Duration.ofMinutes(1);
 
   private final PageContext context;
 
@@ -26,7 +26,7 @@ final class StorePage {
 
   ConsoleResponse show(Html notice) {
 
-    long waiting =
+    long suspendedJobs =
         context.operator().counts().stream()
             .filter(count -> count.code().equals(Optional.of("epoch_changed")))
             .mapToLong(WorkCount::count)
@@ -45,7 +45,7 @@ final class StorePage {
             """,
             notice,
             new FailoverSection(context).render(),
-            waiting > 0 ? release(waiting) : Html.EMPTY,
+            suspendedJobs > 0 ? release(suspendedJobs) : Html.EMPTY,
             diagnostics(),
             context.store().storeId(),
             context.store().epoch().map(UUID::toString).orElse("none")));
@@ -61,7 +61,7 @@ final class StorePage {
     """,
           context.path("/store"));
     }
-    List<Finding> findings = context.store().diagnose(OLD_TRANSACTION);
+    List<Finding> findings = context.store().diagnose(MAX_TRANSACTION_AGE);
     return findings.isEmpty()
         ? Html.of("<p>No problems found with the privileges of this role.</p>")
         : Html.of(
@@ -72,7 +72,7 @@ final class StorePage {
     return Html.of("<li>{}<br><code>{}</code></li>\n", finding.message(), finding.fix());
   }
 
-  private Html release(long waiting) {
+  private Html release(long suspendedJobs) {
     Html form =
         context.canOperate()
             ? Html.of(
@@ -91,11 +91,11 @@ final class StorePage {
             : Html.EMPTY;
     return Html.of(
         "<section><h2>Jobs of earlier epochs</h2><p>{}.</p>{}</section>",
-        Labels.count(waiting, "job", "jobs"),
+        Labels.count(suspendedJobs, "job", "jobs"),
         form);
   }
 
-  /** Binds the form to the epoch, because another rotation suspends jobs that it did not count. */
+  /** Binds the form to the epoch, so that it cannot release the jobs of a later rotation. */
   private String releaseSubject() {
     return "release " + context.store().epoch().orElseThrow();
   }

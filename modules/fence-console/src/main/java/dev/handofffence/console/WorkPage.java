@@ -181,12 +181,12 @@ final class WorkPage {
 
   /** Checks the action's preconditions with a dry run. */
   private Optional<Problem> refusal(Action action, WorkView work) {
-    WorkFilter one = WorkFilter.byId(work.workId()).withScope(work.scope());
+    WorkFilter filter = WorkFilter.byId(work.workId()).withScope(work.scope());
     String result = work.resultFormat().equals("none") ? null : "0"; // valid as text and JSON
     CommandResult outcome =
         action.execute(
             context.operator().dryRun(),
-            one,
+            filter,
             result,
             "2000-01-01T00:00",
             AuditInfo.reason("-").actor("-"));
@@ -301,11 +301,11 @@ final class WorkPage {
     if (format.equals("json") || format.equals("text")) {
       return Html.of("<pre>{}</pre>", new String(bytes, StandardCharsets.UTF_8));
     }
-    byte[] first = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_HEX_BYTES));
+    byte[] prefix = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_HEX_BYTES));
     return Html.of(
         "<p>{} in format {}</p><pre>{}</pre>",
         Labels.count(bytes.length, "byte", "bytes"),
         format,
-        HexFormat.of().formatHex(first));
+        HexFormat.of().formatHex(prefix));
   }
 }

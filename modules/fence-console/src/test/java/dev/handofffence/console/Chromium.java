@@ -35,7 +35,7 @@ final class Chromium implements AutoCloseable {
   }
 
   static Chromium start() {
-    Path program =
+    Path executable =
         SETTING.isEmpty() || SETTING.equals("required")
             ? onPath("chromium", "chromium-browser", "google-chrome")
                 .orElseGet(() -> skip("Chromium"))
@@ -60,7 +60,7 @@ final class Chromium implements AutoCloseable {
             .chromium()
             .launch(
                 new BrowserType.LaunchOptions()
-                    .setExecutablePath(program)
+                    .setExecutablePath(executable)
                     .setArgs(List.of("--disable-background-networking", "--disable-gpu"))));
   }
 

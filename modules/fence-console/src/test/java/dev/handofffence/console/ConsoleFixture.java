@@ -57,7 +57,7 @@ final class ConsoleFixture implements AutoCloseable {
   private final PostgresServer server = PostgresServer.shared();
   private final String prefix = "con_" + UUID.randomUUID().toString().substring(0, 8);
   final String database = server.createDatabase();
-  private final HttpClient browser = HttpClient.newHttpClient();
+  private final HttpClient httpClient = HttpClient.newHttpClient();
   private final ConsoleServer console;
 
   ConsoleFixture() {
@@ -148,8 +148,8 @@ final class ConsoleFixture implements AutoCloseable {
     return get(console, user, path);
   }
 
-  HttpResponse<String> get(ConsoleServer from, String user, String path) {
-    return get(from.address().getPort(), user, path);
+  HttpResponse<String> get(ConsoleServer target, String user, String path) {
+    return get(target.address().getPort(), user, path);
   }
 
   HttpResponse<String> get(int port, String user, String path) {
@@ -161,8 +161,8 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   HttpResponse<String> post(
-      ConsoleServer to, String user, String path, Map<String, String> form, String... headers) {
-    return post(to.address().getPort(), user, path, form, headers);
+      ConsoleServer target, String user, String path, Map<String, String> form, String... headers) {
+    return post(target.address().getPort(), user, path, form, headers);
   }
 
   HttpResponse<String> post(
@@ -183,7 +183,8 @@ final class ConsoleFixture implements AutoCloseable {
       int port, HttpRequest.Builder request, String user, String path) {
     URI uri = URI.create("http://localhost:" + port + BASE + path);
     try {
-      return browser.send(request.uri(uri).header("X-User", user).build(), BodyHandlers.ofString());
+      return httpClient.send(
+          request.uri(uri).header("X-User", user).build(), BodyHandlers.ofString());
     } catch (IOException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {

@@ -32,14 +32,14 @@ class ConsoleInBrowserTest {
   private static ConsoleFixture fixture;
 
   /** Shared by read-only tests, because opening a context is slow. */
-  private static Page reader;
+  private static Page sharedPage;
 
   @BeforeAll
   static void open() {
     chromium = Chromium.start();
     fixture = new ConsoleFixture();
     BusyShop.open(fixture);
-    reader = open("olga", options().setBypassCSP(true)).newPage();
+    sharedPage = open("olga", options().setBypassCSP(true)).newPage();
   }
 
   @AfterAll
@@ -147,9 +147,9 @@ class ConsoleInBrowserTest {
     "no-page, /other"
   })
   void everyPage_isAccessible(String name, String path) {
-    reader.navigate(fixture.url(path));
-    reader.locator("details").all().forEach(Locator::click);
-    PageChecks.at(reader, name);
+    sharedPage.navigate(fixture.url(path));
+    sharedPage.locator("details").all().forEach(Locator::click);
+    PageChecks.at(sharedPage, name);
   }
 
   @Test

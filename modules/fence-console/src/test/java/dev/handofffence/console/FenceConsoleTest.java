@@ -155,10 +155,11 @@ class FenceConsoleTest {
     try (ConsoleServer misconfigured = FIXTURE.serveWithViewerRole()) {
       HttpResponse<String> page = FIXTURE.post(misconfigured, "anna", "/work/" + work, Map.of());
       assertThat(page.statusCode()).as("missing token").isEqualTo(403);
-      Map<String, String> own =
+      Map<String, String> validForm =
           actionForm(FIXTURE.get(misconfigured, "anna", "/work/" + work), "retry");
 
-      HttpResponse<String> response = FIXTURE.post(misconfigured, "anna", "/work/" + work, own);
+      HttpResponse<String> response =
+          FIXTURE.post(misconfigured, "anna", "/work/" + work, validForm);
 
       assertThat(response.statusCode()).isEqualTo(403);
       assertThat(response.body()).contains("database role lacks the required privileges");
@@ -297,12 +298,12 @@ class FenceConsoleTest {
   }
 
   private static Map<String, String> actionForm(
-      HttpResponse<String> page, String action, String... more) {
+      HttpResponse<String> page, String action, String... extraFields) {
     Map<String, String> form = ConsoleFixture.form(page);
     form.put("action", action);
     form.put("reason", "seen in the dashboard");
-    for (int i = 0; i < more.length; i += 2) {
-      form.put(more[i], more[i + 1]);
+    for (int i = 0; i < extraFields.length; i += 2) {
+      form.put(extraFields[i], extraFields[i + 1]);
     }
     return form;
   }

@@ -32,10 +32,10 @@ class KilledBulkActionTest {
     fixture.writeSuspended(JOBS);
     Map<String, String> form;
     try (ConsoleProcess first = ConsoleProcess.start(fixture.operatorUrl());
-        Connection other = fixture.connect()) {
-      form = confirmed(first);
-      other.setAutoCommit(false);
-      other
+        Connection lockHolder = fixture.connect()) {
+      form = confirmationForm(first);
+      lockHolder.setAutoCommit(false);
+      lockHolder
           .createStatement()
           .execute(
               "SELECT FROM durable.work ORDER BY work_id OFFSET "
@@ -48,8 +48,8 @@ class KilledBulkActionTest {
       first.kill();
 
       assertThat(request).failsWithin(Duration.ofMinutes(5));
-      assertThat(commands()).isBetween(1, JOBS - 1);
-      other.rollback();
+      assertThat(commandCount()).isBetween(1, JOBS - 1);
+      lockHolder.rollback();
     }
 
     try (ConsoleProcess second = ConsoleProcess.start(fixture.operatorUrl())) {
@@ -58,7 +58,7 @@ class KilledBulkActionTest {
           .doesNotContain("Refused jobs");
     }
 
-    assertThat(commands()).isEqualTo(JOBS);
+    assertThat(commandCount()).isEqualTo(JOBS);
     assertThat(
             fixture.query(
                 "SELECT count(*) || ' ' || count(DISTINCT work_id) FROM durable.work_event"
@@ -69,7 +69,7 @@ class KilledBulkActionTest {
   }
 
   /** Returns the confirmation form of the preview page. */
-  private Map<String, String> confirmed(ConsoleProcess console) {
+  private Map<String, String> confirmationForm(ConsoleProcess console) {
     Map<String, String> choice = ConsoleFixture.form(fixture.get(console.port(), "anna", SEARCH));
     choice.put("action", "retry");
     choice.put("reason", "the new version can read them");
@@ -79,7 +79,7 @@ class KilledBulkActionTest {
   }
 
   /** Counts the stored commands, one per changed job. */
-  private int commands() {
+  private int commandCount() {
     return Integer.parseInt(fixture.query("SELECT count(*) FROM durable.operator_command"));
   }
 }

@@ -41,7 +41,7 @@ class LargeStoreTest {
     assertBoundedReads("after ANALYZE", suspended);
   }
 
-  private void assertBoundedReads(String timestamp, UUID work) {
+  private void assertBoundedReads(String stage, UUID work) {
     for (String page :
         List.of(
             "/",
@@ -63,10 +63,10 @@ class LargeStoreTest {
             "/store")) {
       long before = fixture.buffers();
       HttpResponse<String> response = fixture.get("olga", page);
-      long read = fixture.buffers() - before;
+      long buffersRead = fixture.buffers() - before;
 
       assertThat(response.statusCode()).as(page).isIn(200, 303);
-      assertThat(read).as("%s: %s", timestamp, page).isBetween(1L, (long) MAX_BUFFERS);
+      assertThat(buffersRead).as("%s: %s", stage, page).isBetween(1L, (long) MAX_BUFFERS);
     }
   }
 }

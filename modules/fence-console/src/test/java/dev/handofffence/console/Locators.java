@@ -18,9 +18,9 @@ final class Locators {
     return page.getByLabel(label, new Page.GetByLabelOptions().setExact(true));
   }
 
-  static Locator choice(Page page, String begin) {
+  static Locator choice(Page page, String labelPrefix) {
     return page.getByRole(
-        AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + begin)));
+        AriaRole.RADIO, new Page.GetByRoleOptions().setName(Pattern.compile("^" + labelPrefix)));
   }
 
   static Locator button(Page page, String name) {

@@ -52,7 +52,7 @@ class OverviewPageTest {
   @Tag("slow")
   void bufferReads_doNotGrowWithFinishedJobs() {
     startOutage();
-    long few = buffers();
+    long baseline = buffers();
     fixture.writeSucceeded(20_000);
     fixture.sql(
         """
@@ -61,7 +61,7 @@ class OverviewPageTest {
         WHERE idempotency_key ~ '^finished-.*[0-4]$'
         """);
 
-    assertThat(buffers()).as("deeper indexes add a few reads").isBetween(1L, few + 20);
+    assertThat(buffers()).as("deeper indexes add a few reads").isBetween(1L, baseline + 20);
   }
 
   @Test

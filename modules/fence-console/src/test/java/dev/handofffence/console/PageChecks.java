@@ -32,7 +32,7 @@ final class PageChecks {
 
   private static final String AXE = axe();
 
-  private static final String FAULTS =
+  private static final String FIND_VIOLATIONS =
       """
       axe.run({resultTypes: ['violations']}).then(found => found.violations.map(
           fault => fault.help + ': ' + fault.nodes.map(node => node.html).join(' ')))
@@ -46,16 +46,16 @@ final class PageChecks {
     for (View view : VIEWS) {
       page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(view.scheme()));
       page.setViewportSize(view.width(), HEIGHT);
-      String shown =
+      String viewName =
           name + "-" + view.scheme().name().toLowerCase(Locale.ROOT) + "-" + view.width();
       assertThat(page.evaluate("document.documentElement.scrollWidth"))
-          .as("width of " + shown)
+          .as("width of " + viewName)
           .isEqualTo(view.width());
-      assertThat((List<?>) page.evaluate(FAULTS)).as(shown).isEmpty();
+      assertThat((List<?>) page.evaluate(FIND_VIOLATIONS)).as(viewName).isEmpty();
       page.screenshot(
           new Page.ScreenshotOptions()
               .setFullPage(true)
-              .setPath(SCREENSHOTS.resolve(shown + ".png")));
+              .setPath(SCREENSHOTS.resolve(viewName + ".png")));
     }
   }
 

@@ -36,13 +36,13 @@ final class Database {
       return new Database(
           beans.getBean(properties.datasource(), DataSource.class), properties.roleUrl());
     }
-    DataSource only = beans.getBeanProvider(DataSource.class).getIfUnique();
-    if (only == null) {
+    DataSource unique = beans.getBeanProvider(DataSource.class).getIfUnique();
+    if (unique == null) {
       throw new SetupException(
           "The application has several DataSource beans, and none of them is primary.",
           "Set fence.datasource to the name of the bean that the queue should use.");
     }
-    return new Database(only, properties.roleUrl());
+    return new Database(unique, properties.roleUrl());
   }
 
   DataSource source() {
@@ -51,12 +51,12 @@ final class Database {
 
   /** Returns an unpooled data source for the same database with other credentials. */
   DataSource as(Credentials credentials) {
-    var other = new UserCredentialsDataSourceAdapter();
-    other.setTargetDataSource(
+    var adapter = new UserCredentialsDataSourceAdapter();
+    adapter.setTargetDataSource(
         roleUrl == null ? DriverSettings.of(source) : DriverSettings.of(roleUrl, new Properties()));
-    other.setUsername(credentials.username());
-    Optional.ofNullable(credentials.password()).ifPresent(other::setPassword);
-    return other;
+    adapter.setUsername(credentials.username());
+    Optional.ofNullable(credentials.password()).ifPresent(adapter::setPassword);
+    return adapter;
   }
 
   /** Returns the application's database role. */

@@ -84,7 +84,7 @@ class FenceAutoConfiguration {
                     fenceDatabase.source(),
                     SingletonSupplier.of(
                         () -> TransactionManagers.of(fenceDatabase.source(), managers)),
-                    SingletonSupplier.of(() -> settings(jooq))));
+                    SingletonSupplier.of(() -> jooqConfiguration(jooq))));
     Optional.ofNullable(properties.storeId()).ifPresent(queue::storeId);
     Optional.ofNullable(properties.epoch()).ifPresent(queue::epoch);
     Optional.ofNullable(properties.handoff().lockTimeout()).ifPresent(queue::handoffLockTimeout);
@@ -97,7 +97,7 @@ class FenceAutoConfiguration {
   }
 
   /** Returns the application's jOOQ configuration, which also applies to handoffs. */
-  private static Optional<Configuration> settings(ObjectProvider<DSLContext> jooq) {
+  private static Optional<Configuration> jooqConfiguration(ObjectProvider<DSLContext> jooq) {
     return Optional.ofNullable(jooq.getIfUnique()).map(DSLContext::configuration);
   }
 

@@ -23,8 +23,9 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
   private static @Nullable FailureAnalysis analysisOf(Throwable cause) {
     if (cause instanceof SetupException setup) {
       return new FailureAnalysis(setup.getMessage(), setup.fix(), setup);
-    } else if (cause instanceof FenceException refused) {
-      return new FailureAnalysis(refused.getMessage(), fix(refused.problem()), refused);
+    } else if (cause instanceof FenceException fenceException) {
+      return new FailureAnalysis(
+          fenceException.getMessage(), fix(fenceException.problem()), fenceException);
     } else if (cause instanceof UnsupportedClassVersionError error && isJooqError(error)) {
       return new FailureAnalysis(
           "The application's jOOQ version does not support Java "

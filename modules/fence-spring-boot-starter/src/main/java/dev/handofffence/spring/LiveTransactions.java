@@ -50,7 +50,7 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
     Object holder = TransactionSynchronizationManager.getResource(source);
     if (holder == null) {
       return false;
-    } else if (TransactionSynchronizationManager.hasResource(new Live(holder))) {
+    } else if (TransactionSynchronizationManager.hasResource(new TransactionKey(holder))) {
       return true;
     } else if (isUntracked()) {
       throw new FenceException(
@@ -69,7 +69,7 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
   }
 
   /** A resource key that is bound for the duration of a connection holder's transaction. */
-  private record Live(Object holder) {}
+  private record TransactionKey(Object holder) {}
 
   private record BeginListener(Supplier<Optional<DataSource>> source)
       implements TransactionExecutionListener {
@@ -81,20 +81,20 @@ final class LiveTransactions implements BeanPostProcessor, PriorityOrdered {
           || !TransactionSynchronizationManager.isSynchronizationActive()) {
         return;
       }
-      Optional<Live> started =
+      Optional<TransactionKey> started =
           source
               .get()
               .map(TransactionSynchronizationManager::getResource)
-              .map(Live::new)
+              .map(TransactionKey::new)
               // A JDBC manager reuses the connection of an enclosing JPA transaction.
-              .filter(live -> !TransactionSynchronizationManager.hasResource(live));
-      started.ifPresent(live -> TransactionSynchronizationManager.bindResource(live, true));
+              .filter(key -> !TransactionSynchronizationManager.hasResource(key));
+      started.ifPresent(key -> TransactionSynchronizationManager.bindResource(key, true));
       TransactionSynchronizationManager.registerSynchronization(new Completion(started));
     }
   }
 
   /** Runs before the application's callbacks. */
-  private record Completion(Optional<Live> transaction)
+  private record Completion(Optional<TransactionKey> transaction)
       implements TransactionSynchronization, PriorityOrdered {
 
     @Override

@@ -17,12 +17,12 @@ final class ManagedWorker implements Worker, SmartLifecycle {
   /** The web server's graceful shutdown phase. Spring's constant moved between Boot 3 and 4. */
   static final int PHASE = DEFAULT_PHASE - 1024;
 
-  private final Worker.Builder settings;
+  private final Worker.Builder builder;
   private volatile @Nullable Worker worker;
   private volatile boolean isRunning;
 
-  ManagedWorker(Worker.Builder settings) {
-    this.settings = settings;
+  ManagedWorker(Worker.Builder builder) {
+    this.builder = builder;
   }
 
   /** The health of a worker that has not been started. */
@@ -61,7 +61,7 @@ final class ManagedWorker implements Worker, SmartLifecycle {
 
   @Override
   public void start() {
-    worker = settings.start();
+    worker = builder.start();
     isRunning = true;
   }
 

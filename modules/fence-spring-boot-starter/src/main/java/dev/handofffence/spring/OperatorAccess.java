@@ -13,9 +13,9 @@ final class OperatorAccess implements Condition {
 
   @Override
   public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-    Environment settings = context.getEnvironment();
-    return settings.containsProperty("fence.operator.password")
-        || !(settings.containsProperty("fence.operator.username")
-            || settings.containsProperty("fence.dispatcher.username"));
+    Environment environment = context.getEnvironment();
+    return environment.containsProperty("fence.operator.password")
+        || !(environment.containsProperty("fence.operator.username")
+            || environment.containsProperty("fence.dispatcher.username"));
   }
 }

@@ -17,13 +17,13 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
   private static final Logger LOG = LoggerFactory.getLogger(RetentionScheduler.class);
   private static final Duration STOP_CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  private final WorkStore retention;
+  private final WorkStore store;
   private final RetentionPolicy policy;
   private final Duration interval;
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  RetentionScheduler(WorkStore retention, RetentionPolicy policy, Duration interval) {
-    this.retention = retention;
+  RetentionScheduler(WorkStore store, RetentionPolicy policy, Duration interval) {
+    this.store = store;
     this.policy = policy;
     this.interval = interval;
   }
@@ -50,7 +50,7 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
       long removed = 0;
       boolean complete = false;
       while (!complete && stopped.getCount() > 0) {
-        RetentionResult result = retention.purge(policy, STOP_CHECK_INTERVAL);
+        RetentionResult result = store.purge(policy, STOP_CHECK_INTERVAL);
         removed += result.removedWork();
         complete = result.complete();
       }

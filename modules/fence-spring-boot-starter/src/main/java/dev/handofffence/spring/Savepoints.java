@@ -19,7 +19,7 @@ record Savepoints(ConnectionProvider connections) implements TransactionProvider
   private record NestedTransaction(Savepoint savepoint) implements Transaction {}
 
   private interface ConnectionAction {
-    void on(Connection connection) throws SQLException;
+    void accept(Connection connection) throws SQLException;
   }
 
   @Override
@@ -44,7 +44,7 @@ record Savepoints(ConnectionProvider connections) implements TransactionProvider
   private void run(ConnectionAction action) {
     Connection connection = Objects.requireNonNull(connections.acquire());
     try {
-      action.on(connection);
+      action.accept(connection);
     } catch (SQLException e) {
       throw new DataAccessException("A savepoint failed", e);
     } finally {

@@ -29,7 +29,7 @@ final class SchemaDeployment implements InitializingBean {
             .ifPresent(store::declareSynchronousReplication);
         Optional.ofNullable(schema.sentinel()).ifPresent(store::useSentinel);
       } catch (IllegalStateException e) {
-        throw e.getCause() instanceof NoClassDefFoundError ? withoutFlyway() : e;
+        throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
       }
     } else if (schema.synchronousReplication() != null || schema.sentinel() != null) {
       throw new SetupException(
@@ -38,7 +38,7 @@ final class SchemaDeployment implements InitializingBean {
     }
   }
 
-  private static SetupException withoutFlyway() {
+  private static SetupException flywayMissing() {
     return new SetupException(
         "fence.schema.mode=deploy requires Flyway, which is not on the class path.",
         "Add org.flywaydb:flyway-database-postgresql. If the application has no migrations,"

@@ -14,13 +14,13 @@ record ShutdownTimeouts(Duration drain, Duration stop) {
   private static final Duration MARGIN = Duration.ofSeconds(3);
   private static final Duration MAX_STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  static ShutdownTimeouts within(Duration phase) {
-    Duration usable = phase.minus(shorter(MARGIN, phase.dividedBy(4)));
-    Duration stop = shorter(MAX_STOP_TIMEOUT, usable.dividedBy(3));
+  static ShutdownTimeouts within(Duration phaseTimeout) {
+    Duration usable = phaseTimeout.minus(min(MARGIN, phaseTimeout.dividedBy(4)));
+    Duration stop = min(MAX_STOP_TIMEOUT, usable.dividedBy(3));
     return new ShutdownTimeouts(usable.minus(stop), stop);
   }
 
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
+  private static Duration min(Duration first, Duration second) {
+    return first.compareTo(second) < 0 ? first : second;
   }
 }

@@ -27,22 +27,25 @@ final class SpringTransactions implements TransactionRunner {
 
   private final DataSource database;
   private final Supplier<PlatformTransactionManager> manager;
-  private final Supplier<Configuration> settings;
+  private final Supplier<Configuration> configuration;
 
   /**
    * Resolves dependencies lazily, because entity listeners may need the queue before the
    * transaction manager exists.
    *
-   * @param settings the application's jOOQ configuration
+   * @param configuration the application's jOOQ configuration
    */
   SpringTransactions(
       DataSource database,
       Supplier<PlatformTransactionManager> manager,
-      Supplier<Optional<Configuration>> settings) {
+      Supplier<Optional<Configuration>> configuration) {
     this.database = database;
     this.manager = manager;
-    this.settings =
-        () -> settings.get().orElseGet(() -> new DefaultConfiguration().set(SQLDialect.POSTGRES));
+    this.configuration =
+        () ->
+            configuration
+                .get()
+                .orElseGet(() -> new DefaultConfiguration().set(SQLDialect.POSTGRES));
   }
 
   @Override
@@ -89,6 +92,6 @@ final class SpringTransactions implements TransactionRunner {
 
   private Configuration joined() {
     JoinedConnection connection = new JoinedConnection(database);
-    return settings.get().derive(connection).derive(new Savepoints(connection));
+    return configuration.get().derive(connection).derive(new Savepoints(connection));
   }
 }

@@ -15,13 +15,13 @@ final class TransactionManagers {
 
   /** Returns the primary manager if it matches the DataSource, otherwise the first match. */
   static PlatformTransactionManager of(
-      DataSource database, ObjectProvider<PlatformTransactionManager> all) {
-    PlatformTransactionManager primary = all.getIfUnique();
+      DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
+    PlatformTransactionManager primary = managers.getIfUnique();
     if (primary != null && manages(primary, database)) {
       return primary;
     }
     List<PlatformTransactionManager> matching =
-        all.orderedStream().filter(each -> manages(each, database)).toList();
+        managers.orderedStream().filter(each -> manages(each, database)).toList();
     if (matching.isEmpty()) {
       throw new SetupException(
           "The application has no transaction manager for the queue's DataSource.",

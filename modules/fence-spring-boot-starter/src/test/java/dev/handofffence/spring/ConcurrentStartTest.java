@@ -20,13 +20,13 @@ class ConcurrentStartTest {
   void emptyDatabase_bothInstancesStart() {
     for (int round = 0; round < ROUNDS; round++) {
       TestDatabase database = TestDatabase.create();
-      CyclicBarrier together = new CyclicBarrier(2);
-      List<CompletableFuture<ConfigurableApplicationContext>> both =
+      CyclicBarrier barrier = new CyclicBarrier(2);
+      List<CompletableFuture<ConfigurableApplicationContext>> instances =
           Stream.of(1, 2)
-              .map(i -> CompletableFuture.supplyAsync(() -> start(database, together)))
+              .map(i -> CompletableFuture.supplyAsync(() -> start(database, barrier)))
               .toList();
-      for (CompletableFuture<ConfigurableApplicationContext> each : both) {
-        try (ConfigurableApplicationContext application = each.join()) {
+      for (CompletableFuture<ConfigurableApplicationContext> instance : instances) {
+        try (ConfigurableApplicationContext application = instance.join()) {
           assertThat(application.isRunning()).isTrue();
         }
       }
@@ -34,9 +34,9 @@ class ConcurrentStartTest {
   }
 
   private static ConfigurableApplicationContext start(
-      TestDatabase database, CyclicBarrier together) {
+      TestDatabase database, CyclicBarrier barrier) {
     try {
-      together.await();
+      barrier.await();
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }

@@ -57,7 +57,7 @@ class ConsoleTest {
 
   private static ConfigurableApplicationContext application;
 
-  private final HttpClient browser =
+  private final HttpClient httpClient =
       HttpClient.newBuilder().cookieHandler(new CookieManager()).build();
 
   /** Permits all requests so that the console's own access check is tested. */
@@ -156,9 +156,9 @@ class ConsoleTest {
     assertThat(customer.statusCode()).isEqualTo(403);
     assertThat(customer.body()).startsWith("carl may not").contains("fence.console.roles");
 
-    HttpResponse<String> unknown = get(ANONYMOUS, "/work");
-    assertThat(unknown.statusCode()).isEqualTo(403);
-    assertThat(unknown.body()).contains("Authentication required");
+    HttpResponse<String> anonymous = get(ANONYMOUS, "/work");
+    assertThat(anonymous.statusCode()).isEqualTo(403);
+    assertThat(anonymous.body()).contains("Authentication required");
   }
 
   @ParameterizedTest
@@ -170,10 +170,10 @@ class ConsoleTest {
     "spring.mvc.servlet.path, /api, server.servlet.context-path",
   })
   void invalidProperty_failsStartupWithAFix(String setting, String value, String fix) {
-    assertThat(refusal(Map.of(setting, value))).contains(fix);
+    assertThat(suggestedFix(Map.of(setting, value))).contains(fix);
   }
 
-  private static String refusal(Map<String, String> settings) {
+  private static String suggestedFix(Map<String, String> settings) {
     Map<String, String> all = new HashMap<>(Map.of("fence.console.path", "/admin/fence"));
     all.putAll(settings);
     FenceProperties properties =
@@ -231,7 +231,7 @@ class ConsoleTest {
       request.header("Authorization", "Basic " + credentials);
     }
     try {
-      return browser.send(
+      return httpClient.send(
           request.uri(URI.create("http://localhost:" + port + BASE + path)).build(),
           BodyHandlers.ofString());
     } catch (IOException e) {

@@ -31,7 +31,8 @@ class ErrorReportingTest {
     }
   }
 
-  static class Swallowing extends Ping implements WorkCompletionHandler<String, String> {
+  static class ErrorSwallowingExecutor extends Ping
+      implements WorkCompletionHandler<String, String> {
     @Override
     public WorkContract<String, String> contract() {
       return CONTRACT.notifyOnCompletion();
@@ -59,7 +60,7 @@ class ErrorReportingTest {
             SmallContext.OneDatabase.class,
             Redaction.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
-      Swallowing executor = new Swallowing();
+      ErrorSwallowingExecutor executor = new ErrorSwallowingExecutor();
       UUID id = queue.enqueueAndCommit(executor.contract().request("one", "1")).workId();
       MDC.setContextMap(Map.of("request", "4"));
 

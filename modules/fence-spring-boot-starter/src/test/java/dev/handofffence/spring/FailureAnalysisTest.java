@@ -47,7 +47,7 @@ class FailureAnalysisTest {
 
   @Component("chargeCard")
   @Transactional
-  static class Locked extends Ping {
+  static class TransactionalExecutor extends Ping {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
@@ -57,10 +57,10 @@ class FailureAnalysisTest {
 
   @Test
   void transactionalExecutor_isNamedInTheError() {
-    FailureAnalysis analysis = startWith(DEPLOY, OneDatabase.class, Locked.class);
+    FailureAnalysis analysis = startWith(DEPLOY, OneDatabase.class, TransactionalExecutor.class);
     assertThat(analysis.getDescription())
         .contains("'chargeCard'")
-        .contains(Locked.class.getName())
+        .contains(TransactionalExecutor.class.getName())
         .contains("@Transactional");
     assertThat(analysis.getAction()).startsWith("Remove @Transactional");
   }

@@ -19,7 +19,7 @@ import org.springframework.context.annotation.Bean;
 /** Timeout properties and the listeners of the application's DSLContext apply to handoffs. */
 class HandoffSettingsTest {
 
-  static class Probe extends Ping {
+  static class RecordingExecutor extends Ping {
     final List<String> sql = new CopyOnWriteArrayList<>();
     final List<Object> timeouts = new CopyOnWriteArrayList<>();
 
@@ -58,12 +58,15 @@ class HandoffSettingsTest {
             "4m");
     try (var context =
         SmallContext.start(
-            TestDatabase.create(), properties, SmallContext.OneDatabase.class, Probe.class)) {
+            TestDatabase.create(),
+            properties,
+            SmallContext.OneDatabase.class,
+            RecordingExecutor.class)) {
       context.getBean(WorkQueue.class).enqueueAndCommit(Ping.CONTRACT.request("key", "payload"));
 
-      Probe probe = context.getBean(Probe.class);
-      Eventually.that(() -> assertThat(probe.timeouts).containsExactly("2min", "3min", "4min"));
-      assertThat(probe.sql.get(0)).contains("for no key update");
+      RecordingExecutor executor = context.getBean(RecordingExecutor.class);
+      Eventually.that(() -> assertThat(executor.timeouts).containsExactly("2min", "3min", "4min"));
+      assertThat(executor.sql.get(0)).contains("for no key update");
     }
   }
 }

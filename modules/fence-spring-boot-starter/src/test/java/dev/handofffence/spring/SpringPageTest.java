@@ -36,11 +36,12 @@ class SpringPageTest {
     Path classes = Files.createDirectory(folder.resolve("classes"));
     compile(folder.resolve("src/main/java/shop/Shop.java"), classes);
 
-    PrintStream console = System.out;
+    PrintStream originalOut = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     Thread thread = Thread.currentThread();
-    ClassLoader before = thread.getContextClassLoader();
-    try (URLClassLoader loader = new URLClassLoader(new URL[] {classes.toUri().toURL()}, before)) {
+    ClassLoader originalLoader = thread.getContextClassLoader();
+    try (URLClassLoader loader =
+        new URLClassLoader(new URL[] {classes.toUri().toURL()}, originalLoader)) {
       thread.setContextClassLoader(loader);
       System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
       try (ConfigurableApplicationContext application = start(folder, loader)) {
@@ -54,8 +55,8 @@ class SpringPageTest {
         assertThat(post(order)).isEqualTo("accepted");
       }
     } finally {
-      System.setOut(console);
-      thread.setContextClassLoader(before);
+      System.setOut(originalOut);
+      thread.setContextClassLoader(originalLoader);
     }
   }
 

@@ -29,18 +29,18 @@ class SpringTransactionsTest {
   private static final TestDatabase DATABASE = TestDatabase.create();
 
   private final DataSource source = new OneDatabase().dataSource(DATABASE);
-  private final EntityManagerFactory entities = entities(source);
-  private final JpaTransactionManager manager = new JpaTransactionManager(entities);
-  private final Configuration settings = new DefaultConfiguration().set(SQLDialect.POSTGRES);
+  private final EntityManagerFactory entityManagerFactory = entityManagerFactory(source);
+  private final JpaTransactionManager manager = new JpaTransactionManager(entityManagerFactory);
+  private final Configuration configuration = new DefaultConfiguration().set(SQLDialect.POSTGRES);
   private final SpringTransactions transactions =
-      new SpringTransactions(source, () -> manager, () -> Optional.of(settings));
+      new SpringTransactions(source, () -> manager, () -> Optional.of(configuration));
 
   @Entity(name = "note")
   static class Note {
     @Id String text = "";
   }
 
-  static EntityManagerFactory entities(DataSource source) {
+  static EntityManagerFactory entityManagerFactory(DataSource source) {
     LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
     HibernateJpaVendorAdapter hibernate = new HibernateJpaVendorAdapter();
     hibernate.setGenerateDdl(true);
@@ -55,8 +55,9 @@ class SpringTransactionsTest {
   private void write(String text) {
     Note note = new Note();
     note.text = text;
-    EntityManager ours = EntityManagerFactoryUtils.getTransactionalEntityManager(entities);
-    Objects.requireNonNull(ours).persist(note);
+    EntityManager entityManager =
+        EntityManagerFactoryUtils.getTransactionalEntityManager(entityManagerFactory);
+    Objects.requireNonNull(entityManager).persist(note);
   }
 
   private static int count(Configuration tx, String text) {
@@ -65,7 +66,7 @@ class SpringTransactionsTest {
 
   @Test
   void changedEntities_areWrittenByFlush() {
-    int seen =
+    int rowCount =
         transactions.inNewTransaction(
             tx -> {
               write("flushed");
@@ -73,13 +74,13 @@ class SpringTransactionsTest {
               transactions.flush(tx);
               return count(tx, "flushed");
             });
-    assertThat(seen).isEqualTo(1);
+    assertThat(rowCount).isEqualTo(1);
   }
 
   @Test
   void applicationConfiguration_isNotModified() {
     assertThat(transactions.<Integer>inNewTransaction(tx -> tx.data().size())).isEqualTo(1);
-    assertThat(settings.data()).isEmpty();
+    assertThat(configuration.data()).isEmpty();
   }
 
   @Test

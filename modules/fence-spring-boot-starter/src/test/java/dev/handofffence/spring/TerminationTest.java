@@ -68,7 +68,7 @@ class TerminationTest {
 
         @Override
         public WorkExit<String> execute(WorkContext<String, String> work) {
-          return work.handOff(tx -> true).thenSend(key -> refresh("/pay-out"));
+          return work.handOff(tx -> true).thenSend(key -> callProvider("/pay-out"));
         }
       };
     }
@@ -91,7 +91,7 @@ class TerminationTest {
 
     private void signal(String path) {
       try {
-        refresh(path);
+        callProvider(path);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       } catch (InterruptedException e) {
@@ -99,7 +99,7 @@ class TerminationTest {
       }
     }
 
-    private String refresh(String path) throws IOException, InterruptedException {
+    private String callProvider(String path) throws IOException, InterruptedException {
       return HttpClient.newHttpClient()
           .send(
               HttpRequest.newBuilder(URI.create(provider + path)).build(), BodyHandlers.ofString())

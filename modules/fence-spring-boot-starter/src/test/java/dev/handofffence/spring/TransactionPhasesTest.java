@@ -84,7 +84,7 @@ class TransactionPhasesTest {
   static class Jpa {
     @Bean
     PlatformTransactionManager manager(DataSource source) {
-      return new JpaTransactionManager(SpringTransactionsTest.entities(source));
+      return new JpaTransactionManager(SpringTransactionsTest.entityManagerFactory(source));
     }
   }
 

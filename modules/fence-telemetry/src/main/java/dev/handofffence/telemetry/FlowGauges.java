@@ -31,7 +31,7 @@ final class FlowGauges {
     paused = MultiGauge.builder(WorkMetrics.PAUSES).description("Active pauses").register(registry);
   }
 
-  void show(List<ProviderView> providers, List<PauseView> pauses) {
+  void update(List<ProviderView> providers, List<PauseView> pauses) {
     running.register(
         providers.stream()
             .filter(each -> each.target().scope().isEmpty())

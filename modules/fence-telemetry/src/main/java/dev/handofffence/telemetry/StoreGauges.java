@@ -43,18 +43,18 @@ final class StoreGauges implements AutoCloseable {
   private final FlowGauges flow;
   private final MultiGauge schedules;
   private final MultiGauge failovers;
-  private final MultiGauge overdue;
+  private final MultiGauge queueLag;
   private final MultiGauge retrying;
   private final MultiGauge suspended;
   private final MultiGauge failingCalls;
   private final MultiGauge pending;
   private final MultiGauge conflicts;
-  private final Function<Optional<String>, String> bounded;
+  private final Function<Optional<String>, String> codeTag;
   private final CountDownLatch stopped = new CountDownLatch(1);
   private boolean isUnreachable;
 
-  StoreGauges(MeterRegistry registry, Function<Optional<String>, String> bounded) {
-    this.bounded = bounded;
+  StoreGauges(MeterRegistry registry, Function<Optional<String>, String> codeTag) {
+    this.codeTag = codeTag;
     this.flow = new FlowGauges(registry);
     this.schedules =
         MultiGauge.builder(WorkMetrics.SCHEDULES)
@@ -64,7 +64,7 @@ final class StoreGauges implements AutoCloseable {
         MultiGauge.builder(WorkMetrics.FAILOVERS)
             .description("Failovers that may have lost commits and are not acknowledged")
             .register(registry);
-    this.overdue =
+    this.queueLag =
         MultiGauge.builder(WorkMetrics.QUEUE_LAG)
             .description("Time since the oldest ready job became due")
             .baseUnit("seconds")
@@ -117,37 +117,38 @@ final class StoreGauges implements AutoCloseable {
    */
   private boolean refresh(WorkOperator operator) {
     try {
-      showFailovers(operator.failovers());
-      show(operator.counts());
-      flow.show(operator.providers(), operator.pauses());
-      showFailingCalls(operator.failingCallCounts());
-      showConflicts(operator.conflicts());
-      showSchedules(operator.scheduleCounts());
+      updateFailovers(operator.failovers());
+      update(operator.counts());
+      flow.update(operator.providers(), operator.pauses());
+      updateFailingCalls(operator.failingCallCounts());
+      updateConflicts(operator.conflicts());
+      updateSchedules(operator.scheduleCounts());
       isUnreachable = false;
       return true;
     } catch (RuntimeException | Error e) { // the message may contain SQL
       failovers.register(List.of(), true);
-      show(List.of());
-      flow.show(List.of(), List.of());
-      showFailingCalls(List.of());
-      showConflicts(List.of());
-      showSchedules(List.of());
+      update(List.of());
+      flow.update(List.of(), List.of());
+      updateFailingCalls(List.of());
+      updateConflicts(List.of());
+      updateSchedules(List.of());
       if (!isUnreachable) {
         LOG.warn("Failed to query store metrics: {}", e.getClass().getName());
       }
       isUnreachable = true;
-      return !(e instanceof FenceException known && known.problem() == Problem.STORE_UNAVAILABLE);
+      return !(e instanceof FenceException failure
+          && failure.problem() == Problem.STORE_UNAVAILABLE);
     }
   }
 
-  void show(List<WorkCount> counts) {
-    overdue.register(
+  void update(List<WorkCount> counts) {
+    queueLag.register(
         counts.stream()
             .filter(each -> each.state() == WorkState.READY)
             .collect(groupingBy(WorkCount::contract))
             .entrySet()
             .stream()
-            .map(each -> Row.of(Tags.of("contract", each.getKey()), oldest(each.getValue())))
+            .map(each -> Row.of(Tags.of("contract", each.getKey()), maxAgeSeconds(each.getValue())))
             .toList(),
         true);
     retrying.register(
@@ -157,7 +158,7 @@ final class StoreGauges implements AutoCloseable {
     pending.register(rows(counts, each -> each.state() == WorkState.PENDING), true);
   }
 
-  void showConflicts(List<WorkConflict> open) {
+  void updateConflicts(List<WorkConflict> open) {
     conflicts.register(
         rows(
             open.stream()
@@ -173,7 +174,7 @@ final class StoreGauges implements AutoCloseable {
         true);
   }
 
-  void showSchedules(List<ScheduleView.Count> counts) {
+  void updateSchedules(List<ScheduleView.Count> counts) {
     schedules.register(
         counts.stream()
             .map(
@@ -189,12 +190,12 @@ final class StoreGauges implements AutoCloseable {
         true);
   }
 
-  void showFailovers(List<FailoverView> all) {
+  void updateFailovers(List<FailoverView> all) {
     long open = all.stream().filter(each -> each.acknowledgedAt().isEmpty()).count();
     failovers.register(List.of(Row.of(Tags.empty(), open)), true);
   }
 
-  void showFailingCalls(List<FailingCall.Count> counts) {
+  void updateFailingCalls(List<FailingCall.Count> counts) {
     failingCalls.register(
         counts.stream()
             .map(
@@ -210,24 +211,24 @@ final class StoreGauges implements AutoCloseable {
         true);
   }
 
-  private static double oldest(List<WorkCount> counts) {
+  private static double maxAgeSeconds(List<WorkCount> counts) {
     return counts.stream().mapToLong(each -> each.age().toMillis()).max().orElse(0) / 1000.0;
   }
 
   private List<Row<?>> rows(List<WorkCount> counts, Predicate<WorkCount> filter) {
-    Map<Tags, Long> numbers =
+    Map<Tags, Long> countsByTags =
         counts.stream()
             .filter(filter)
             .collect(
                 groupingBy(
                     each ->
-                        Tags.of("contract", each.contract(), "code", bounded.apply(each.code())),
+                        Tags.of("contract", each.contract(), "code", codeTag.apply(each.code())),
                     summingLong(WorkCount::count)));
-    return rows(numbers);
+    return rows(countsByTags);
   }
 
-  private static List<Row<?>> rows(Map<Tags, Long> numbers) {
-    return numbers.entrySet().stream()
+  private static List<Row<?>> rows(Map<Tags, Long> countsByTags) {
+    return countsByTags.entrySet().stream()
         .<Row<?>>map(each -> Row.of(each.getKey(), each.getValue()))
         .toList();
   }

@@ -97,7 +97,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   private final MeterRegistry registry;
   private final Set<String> codes = ConcurrentHashMap.newKeySet();
-  private final StoreGauges store;
+  private final StoreGauges storeGauges;
 
   /**
    * Creates a listener to add to the queue.
@@ -106,7 +106,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    */
   public WorkMetrics(MeterRegistry registry) {
     this.registry = registry;
-    this.store = new StoreGauges(registry, this::bounded);
+    this.storeGauges = new StoreGauges(registry, this::codeTag);
   }
 
   /**
@@ -137,7 +137,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    * @return this instance
    */
   public WorkMetrics watch(WorkOperator operator) {
-    store.start(operator);
+    storeGauges.start(operator);
     return this;
   }
 
@@ -151,7 +151,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   @Override
   public void onHandoff(Event event) {
     registry
-        .counter(HANDOFFS, "contract", event.contract(), "code", bounded(event.code()))
+        .counter(HANDOFFS, "contract", event.contract(), "code", codeTag(event.code()))
         .increment();
   }
 
@@ -180,7 +180,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
             "outcome",
             outcome,
             "code",
-            bounded(event.code()))
+            codeTag(event.code()))
         .increment();
   }
 
@@ -196,7 +196,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
         .register(registry);
   }
 
-  private String bounded(Optional<String> code) {
+  private String codeTag(Optional<String> code) {
     if (code.isEmpty()) {
       return "none";
     }
@@ -210,6 +210,6 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Stops refreshing the store-wide gauges. */
   @Override
   public void close() {
-    store.close();
+    storeGauges.close();
   }
 }

@@ -34,7 +34,7 @@ public final class WorkTraces implements WorkListener {
       AttributeKey.stringKey("messaging.destination.name");
   private static final AttributeKey<String> OPERATION =
       AttributeKey.stringKey("messaging.operation.type");
-  private static final AttributeKey<String> MESSAGE =
+  private static final AttributeKey<String> MESSAGE_ID =
       AttributeKey.stringKey("messaging.message.id");
   private static final AttributeKey<Long> ATTEMPT = AttributeKey.longKey("fence.attempt");
   private static final AttributeKey<String> CODE = AttributeKey.stringKey("fence.code");
@@ -43,17 +43,17 @@ public final class WorkTraces implements WorkListener {
   private static final int MAX_HEADER_LENGTH = 1_000;
 
   private final Tracer tracer;
-  private final boolean continues;
+  private final boolean continuesTrace;
 
   /** The attempt that is running on the current thread. */
   @SuppressWarnings("ThreadLocalUsage") // the state is per listener instance
-  private final ThreadLocal<@Nullable Running> running = new ThreadLocal<>();
+  private final ThreadLocal<@Nullable ActiveSpan> activeSpan = new ThreadLocal<>();
 
-  private record Running(Span span, Scope scope) {}
+  private record ActiveSpan(Span span, Scope scope) {}
 
-  private WorkTraces(Tracer tracer, boolean continues) {
+  private WorkTraces(Tracer tracer, boolean continuesTrace) {
     this.tracer = tracer;
-    this.continues = continues;
+    this.continuesTrace = continuesTrace;
   }
 
   /**
@@ -104,9 +104,9 @@ public final class WorkTraces implements WorkListener {
     SpanContext link = Span.fromContext(request).getSpanContext();
     SpanBuilder builder =
         span("process", event.contract(), SpanKind.CONSUMER)
-            .setAttribute(MESSAGE, event.workId().toString())
+            .setAttribute(MESSAGE_ID, event.workId().toString())
             .setAttribute(ATTEMPT, (long) event.attempt());
-    if (continues && event.attempt() == 1) {
+    if (continuesTrace && event.attempt() == 1) {
       builder.setParent(request);
     } else {
       builder.setNoParent();
@@ -115,7 +115,7 @@ public final class WorkTraces implements WorkListener {
       }
     }
     Span span = builder.startSpan();
-    running.set(new Running(span, span.makeCurrent()));
+    activeSpan.set(new ActiveSpan(span, span.makeCurrent()));
   }
 
   @Override
@@ -133,11 +133,11 @@ public final class WorkTraces implements WorkListener {
   /** Marks the span as an error if the exit has a code, which all exits except success do. */
   @Override
   public void onAttemptFinished(Event event) {
-    Running attempt = running.get();
+    ActiveSpan attempt = activeSpan.get();
     if (attempt == null) {
       return;
     }
-    running.remove();
+    activeSpan.remove();
     attempt.scope.close();
     event
         .code()
@@ -157,7 +157,7 @@ public final class WorkTraces implements WorkListener {
     Span span =
         tracer
             .spanBuilder(event.code().orElse("call") + " " + event.contract())
-            .setAttribute(MESSAGE, event.workId().toString())
+            .setAttribute(MESSAGE_ID, event.workId().toString())
             .startSpan();
     event.error().ifPresent(span::recordException);
     span.setStatus(StatusCode.ERROR).end();

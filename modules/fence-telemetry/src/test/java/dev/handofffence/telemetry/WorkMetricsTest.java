@@ -47,7 +47,7 @@ class WorkMetricsTest {
   private final WorkMetrics metrics = new WorkMetrics(registry);
 
   /** A worker with one slot in use. */
-  private static final class Busy implements Worker, WorkerHealth {
+  private static final class StubWorker implements Worker, WorkerHealth {
 
     @Override
     public WorkerHealth health() {
@@ -97,10 +97,10 @@ class WorkMetricsTest {
     FlowTarget stripe = FlowTarget.ofProvider("stripe");
     FlowWait open = new FlowWait(FlowWait.Reason.CIRCUIT_OPEN, Optional.empty());
     new FlowGauges(registry)
-        .show(
+        .update(
             List.of(new ProviderView(stripe, List.of(), Limit.none(), false, 2, Optional.of(open))),
             List.of(new PauseView(stripe, Instant.EPOCH, "anna", "outage")));
-    metrics.watch(new Busy());
+    metrics.watch(new StubWorker());
     metrics.onAttemptStarted(StubEvent.success());
     metrics.onHandoff(StubEvent.failure("prepared"));
     metrics.onAttemptFinished(StubEvent.success());
@@ -108,13 +108,13 @@ class WorkMetricsTest {
     metrics.onOutcomeRecorded(StubEvent.failure("provider_503"));
     metrics.onLeaseLost(StubEvent.success());
     try (StoreGauges store = new StoreGauges(registry, code -> code.orElse("none"))) {
-      store.showFailovers(List.of());
-      store.showConflicts(List.of(conflict()));
-      store.showSchedules(
+      store.updateFailovers(List.of());
+      store.updateConflicts(List.of(conflict()));
+      store.updateSchedules(
           List.of(new ScheduleView.Count("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
-      store.showFailingCalls(
+      store.updateFailingCalls(
           List.of(new FailingCall.Count("charge-card", ErrorSource.CALLBACK, 4)));
-      store.show(
+      store.update(
           List.of(
               new WorkCount(
                   "charge-card",
@@ -189,9 +189,9 @@ class WorkMetricsTest {
     emitAllEvents();
     Set<String> exported = names(registry.scrape());
     for (String file : List.of("grafana-dashboard.json", "prometheus-alerts.yml")) {
-      Set<String> named = names(Files.readString(MONITORING.resolve(file)));
-      assertThat(exported).as(file).containsAll(named);
-      assertThat(named).as(file).hasSize(16);
+      Set<String> referenced = names(Files.readString(MONITORING.resolve(file)));
+      assertThat(exported).as(file).containsAll(referenced);
+      assertThat(referenced).as(file).hasSize(16);
     }
   }
 

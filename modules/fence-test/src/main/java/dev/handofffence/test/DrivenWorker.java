@@ -33,14 +33,14 @@ final class DrivenWorker implements TestWorker {
   private final WorkQueue queue;
   private final DataSource dispatcher;
   private final StoreTime store;
-  private final Consumer<Problem> stopped;
+  private final Consumer<Problem> onEarlyStop;
   private final int concurrency;
   private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
 
   /** One worker per nesting level. The store sees them as separate processes. */
   private final List<Worker.Builder> workers = new ArrayList<>();
 
-  private int running;
+  private int nestingDepth;
 
   DrivenWorker(WorkQueue queue, DataSource dispatcher, StoreTime store) {
     this(queue, dispatcher, store, DrivenWorker::fail, CONCURRENCY);
@@ -49,19 +49,19 @@ final class DrivenWorker implements TestWorker {
   /**
    * Creates an idle worker.
    *
-   * @param stopped receives the reason if a run stops early
+   * @param onEarlyStop receives the reason if a run stops early
    * @param concurrency the maximum number of concurrent attempts
    */
   private DrivenWorker(
       WorkQueue queue,
       DataSource dispatcher,
       StoreTime store,
-      Consumer<Problem> stopped,
+      Consumer<Problem> onEarlyStop,
       int concurrency) {
     this.queue = queue;
     this.dispatcher = dispatcher;
     this.store = store;
-    this.stopped = stopped;
+    this.onEarlyStop = onEarlyStop;
     this.concurrency = concurrency;
   }
 
@@ -74,7 +74,7 @@ final class DrivenWorker implements TestWorker {
    * Returns a copy that tolerates runs that stop early. It has one slot, so an outer run cannot
    * claim jobs intended for a nested run.
    */
-  DrivenWorker tolerant() {
+  DrivenWorker ignoringEarlyStops() {
     return new DrivenWorker(queue, dispatcher, store, problem -> {}, 1)
         .register(executors.values().toArray(WorkExecutor<?, ?>[]::new));
   }
@@ -107,11 +107,11 @@ final class DrivenWorker implements TestWorker {
 
   private void runOnce() {
     store.disableJitter();
-    Worker.Builder worker = worker(running++);
+    Worker.Builder worker = worker(nestingDepth++);
     try {
-      worker.runOnce(MAX_JOBS, RUN_TIMEOUT).stoppedBy().ifPresent(stopped);
+      worker.runOnce(MAX_JOBS, RUN_TIMEOUT).stoppedBy().ifPresent(onEarlyStop);
     } finally {
-      running--;
+      nestingDepth--;
     }
   }
 
@@ -167,18 +167,18 @@ final class DrivenWorker implements TestWorker {
 
   @Override
   public void advance(Duration time) {
-    Duration left = time;
+    Duration remaining = time;
     Optional<Duration> next = runUntilNextEvent();
-    for (int step = 0; next.isPresent() && next.get().compareTo(left) <= 0; step++) {
+    for (int step = 0; next.isPresent() && next.get().compareTo(remaining) <= 0; step++) {
       if (step == MAX_STEPS) {
         throw new IllegalStateException(
             "More than " + MAX_STEPS + " attempts in " + time + ": advance in smaller steps");
       }
       store.advance(next.get());
-      left = left.minus(next.get());
+      remaining = remaining.minus(next.get());
       next = runUntilNextEvent();
     }
-    store.advance(left);
+    store.advance(remaining);
     runDue();
   }
 

@@ -33,7 +33,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   FailureModeVerifier(
       WorkQueue queue,
       StoreTime store,
-      DrivenWorker application,
+      DrivenWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
       FakeProvider<?> provider) {
     this.queue = queue;
@@ -41,12 +41,13 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     this.requests = requests;
     this.provider = provider;
     this.contract = requests.get().contract();
-    WorkExecutor<P, R> executor = application.executor(contract);
+    WorkExecutor<P, R> executor = applicationWorker.executor(contract);
     this.reconciles =
         executor instanceof WorkReconciler<?, ?>
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
     store.attach(provider);
-    this.worker = application.tolerant().register(WatchedExecutor.of(executor, () -> run));
+    this.worker =
+        applicationWorker.ignoringEarlyStops().register(WatchedExecutor.of(executor, () -> run));
     this.faults = new Faults(queue, contract, store.owner(), this);
   }
 
@@ -54,7 +55,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   void check() {
     Report report = new Report(contract);
     try {
-      Outcome baseline = outcome(Faults.NONE);
+      Outcome baseline = runScenario(Faults.NONE);
       baseline.requireCall();
       report.add(baseline);
       report.throwIfAny();
@@ -62,10 +63,10 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
       ExceptionMappings.check(run, provider);
       boolean usesFence = run.attempts().stream().anyMatch(WatchedAttempt::hasUsedFence);
       for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
-        report.add(outcome(scenario));
+        report.add(runScenario(scenario));
       }
       if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED && provider.isKeyed()) {
-        report.add(outcome(Faults.keyExpiry(store, provider.keyLifetime())));
+        report.add(runScenario(Faults.keyExpiry(store, provider.keyLifetime())));
       }
     } finally {
       store.clear();
@@ -73,13 +74,13 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     report.throwIfAny();
   }
 
-  private Outcome outcome(FaultScenario scenario) {
+  private Outcome runScenario(FaultScenario scenario) {
     store.clear();
     run = new Run(scenario);
     WorkQueue scoped =
         scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
     WorkRequest<P, R> request = request("");
-    provider.during(
+    provider.withBehavior(
         run::called,
         () -> {
           enqueue(scoped, request);

@@ -326,13 +326,13 @@ public final class FakeProvider<R extends @Nullable Object> {
   }
 
   /** Overrides the behavior of all calls while an action runs. */
-  void during(Function<UUID, Behavior> other, Runnable action) {
-    Function<UUID, Behavior> before = behaviors;
-    behaviors = other;
+  void withBehavior(Function<UUID, Behavior> override, Runnable action) {
+    Function<UUID, Behavior> previous = behaviors;
+    behaviors = override;
     try {
       action.run();
     } finally {
-      behaviors = before;
+      behaviors = previous;
     }
   }
 }

@@ -3,14 +3,15 @@ package dev.handofffence.test;
 /**
  * A fault injected once, into a job's first attempt.
  *
- * @param when describes the fault, completing "Seen when ..."
- * @param end the acceptable final states
+ * @param description describes the fault, completing "Seen when ..."
+ * @param expectation the acceptable final states
  * @param disablesScope whether the fault disables the scope
  */
-record FaultScenario(String when, Point at, Fault fault, Expectation end, boolean disablesScope) {
+record FaultScenario(
+    String description, Point point, Fault fault, Expectation expectation, boolean disablesScope) {
 
-  FaultScenario(String when, Point at, Fault fault, Expectation end) {
-    this(when, at, fault, end, false);
+  FaultScenario(String description, Point point, Fault fault, Expectation expectation) {
+    this(description, point, fault, expectation, false);
   }
 
   /** Injects the fault. An exception propagates to the executor. */

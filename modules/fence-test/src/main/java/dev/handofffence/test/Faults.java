@@ -38,7 +38,7 @@ final class Faults {
   private final WorkQueue queue;
   private final WorkContract<?, ?> contract;
   private final DSLContext owner;
-  private final OtherWorkers others;
+  private final OtherWorkers otherWorkers;
 
   /** Actions of other processes during an attempt. */
   interface OtherWorkers {
@@ -53,11 +53,12 @@ final class Faults {
     void runAnother(WatchedAttempt attempt);
   }
 
-  Faults(WorkQueue queue, WorkContract<?, ?> contract, DSLContext owner, OtherWorkers others) {
+  Faults(
+      WorkQueue queue, WorkContract<?, ?> contract, DSLContext owner, OtherWorkers otherWorkers) {
     this.queue = queue;
     this.contract = contract;
     this.owner = owner;
-    this.others = others;
+    this.otherWorkers = otherWorkers;
   }
 
   List<FaultScenario> all(List<Supplier<? extends Exception>> clientFailures, boolean usesFence) {
@@ -86,13 +87,16 @@ final class Faults {
         new FaultScenario(
             "the scope was disabled before the handoff",
             Point.BEGUN,
-            this::disable,
+            this::disableScope,
             Expectation.ANY,
             true),
         new FaultScenario(
             "the job was canceled before the handoff", Point.BEGUN, this::cancel, Expectation.ANY),
         new FaultScenario(
-            "the deadline passed before the handoff", Point.BEGUN, this::expire, Expectation.ANY),
+            "the deadline passed before the handoff",
+            Point.BEGUN,
+            this::expireDeadline,
+            Expectation.ANY),
         scenario("the epoch was rotated before the handoff", Point.BEGUN, this::rotateEpoch),
         scenario("the permit was settled before the handoff", Point.BEGUN, this::settlePermit),
         scenario(
@@ -115,7 +119,8 @@ final class Faults {
   private List<FaultScenario> betweenCommitAndSend(boolean usesFence) {
     List<FaultScenario> scenarios = new ArrayList<>();
     scenarios.add(
-        scenario("another job ran between commit and send", Point.COMMITTED, others::runAnother));
+        scenario(
+            "another job ran between commit and send", Point.COMMITTED, otherWorkers::runAnother));
     scenarios.add(
         scenario(
             "another worker took over between commit and send", Point.COMMITTED, this::takeOver));
@@ -155,8 +160,9 @@ final class Faults {
         scenario("the process died before recording the outcome", Point.RETURNED, this::crash));
   }
 
-  private static FaultScenario scenario(String when, Point at, FaultScenario.Fault fault) {
-    return new FaultScenario(when, at, fault, Expectation.SUCCESS);
+  private static FaultScenario scenario(
+      String description, Point point, FaultScenario.Fault fault) {
+    return new FaultScenario(description, point, fault, Expectation.SUCCESS);
   }
 
   private void expireLease(WatchedAttempt attempt) {
@@ -165,10 +171,10 @@ final class Faults {
 
   private void takeOver(WatchedAttempt attempt) {
     expireLease(attempt);
-    others.finish(attempt);
+    otherWorkers.finish(attempt);
   }
 
-  private void disable(WatchedAttempt attempt) {
+  private void disableScope(WatchedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.disableScope(tx.dsl(), attempt.work().scope()));
   }
 
@@ -176,7 +182,7 @@ final class Faults {
     queue.scope(attempt.work().scope()).cancel(contract, attempt.work().key());
   }
 
-  private void expire(WatchedAttempt attempt) {
+  private void expireDeadline(WatchedAttempt attempt) {
     owner.transaction(tx -> StoreFaultsSql.passDeadline(tx.dsl(), attempt.work().id()));
   }
 
@@ -185,8 +191,8 @@ final class Faults {
   }
 
   private void rotateEpoch(WatchedAttempt attempt) {
-    UUID before = activate(UUID.randomUUID());
-    attempt.addCleanup(() -> activate(before));
+    UUID previousEpoch = activate(UUID.randomUUID());
+    attempt.addCleanup(() -> activate(previousEpoch));
   }
 
   private UUID activate(UUID epoch) {
@@ -196,7 +202,7 @@ final class Faults {
   private void crash(WatchedAttempt attempt) {
     Crash crash = attempt.die();
     expireLease(attempt);
-    others.runDue();
+    otherWorkers.runDue();
     throw crash;
   }
 

@@ -45,9 +45,9 @@ final class FenceExtension
   /** A nested class shares the database of its enclosing class. */
   @Override
   public void afterAll(ExtensionContext context) {
-    Fixture own = context.getStore(NAMESPACE).remove(Fixture.class, Fixture.class);
-    if (own != null) {
-      own.database().close();
+    Fixture fixture = context.getStore(NAMESPACE).remove(Fixture.class, Fixture.class);
+    if (fixture != null) {
+      fixture.database().close();
     }
   }
 

@@ -165,17 +165,17 @@ record Outcome(WorkContract<?, ?> contract, Run run, Work<?, ?> work, boolean co
   private void evaluateFinalState(Set<Mistake> mistakes) {
     if (!isIdempotent() && effects() > 1) {
       mistakes.add(
-          run.scenario().when().equals(Faults.KEY_EXPIRY)
+          run.scenario().description().equals(Faults.KEY_EXPIRY)
               ? Mistake.KEY_EXPIRED
               : Mistake.REPEATED_EFFECT);
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
         mistakes.add(Mistake.WRONG_FINAL_STATE);
-      } else if (run.scenario().end() == FaultScenario.Expectation.SUCCESS) {
+      } else if (run.scenario().expectation() == FaultScenario.Expectation.SUCCESS) {
         mistakes.add(Mistake.STUCK);
       }
     } else if (!wasAccepted()
-        && run.scenario().end() == FaultScenario.Expectation.SUCCESS
+        && run.scenario().expectation() == FaultScenario.Expectation.SUCCESS
         && isRepeatable()) {
       mistakes.add(Mistake.STUCK);
     }

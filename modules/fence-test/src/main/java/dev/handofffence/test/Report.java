@@ -42,7 +42,7 @@ final class Report {
                               + ".\n\n",
                           "")));
       outcomes.values().stream()
-          .flatMap(symptom -> symptom.get(0).run().attempts().stream())
+          .flatMap(group -> group.get(0).run().attempts().stream())
           .flatMap(attempt -> attempt.errors().stream())
           .distinct()
           .limit(MAX_LISTED)
@@ -54,7 +54,7 @@ final class Report {
   private static String describe(Mistake mistake, List<Outcome> outcomes) {
     Outcome first = outcomes.get(0);
     StringBuilder text = new StringBuilder(mistake.symptom());
-    text.append("\n  Seen when ").append(first.run().scenario().when()).append(':');
+    text.append("\n  Seen when ").append(first.run().scenario().description()).append(':');
     List<WatchedAttempt> attempts = first.run().attempts();
     for (WatchedAttempt attempt : attempts) {
       text.append("\n    attempt ")
@@ -68,14 +68,14 @@ final class Report {
         .append(first.effects())
         .append(first.effects() == 1 ? " effect." : " effects.");
     if (outcomes.size() > 1) {
-      text.append("\n  Also when ").append(others(outcomes.subList(1, outcomes.size())));
+      text.append("\n  Also when ").append(listScenarios(outcomes.subList(1, outcomes.size())));
     }
     text.append("\n  Fix: ").append(mistake.fix());
-    return text.toString().lines().map(Report::wrapped).collect(Collectors.joining("\n"));
+    return text.toString().lines().map(Report::wrap).collect(Collectors.joining("\n"));
   }
 
   /** Wraps a long line with a hanging indent. */
-  private static String wrapped(String line) {
+  private static String wrap(String line) {
     String indent = " ".repeat(line.length() - line.stripLeading().length() + 2);
     StringBuilder text = new StringBuilder();
     String rest = line;
@@ -88,11 +88,11 @@ final class Report {
     return text.append(rest).toString();
   }
 
-  private static String others(List<Outcome> outcomes) {
+  private static String listScenarios(List<Outcome> outcomes) {
     String listed =
         outcomes.stream()
             .limit(MAX_LISTED)
-            .map(outcome -> outcome.run().scenario().when())
+            .map(outcome -> outcome.run().scenario().description())
             .collect(Collectors.joining("; "));
     int more = outcomes.size() - MAX_LISTED;
     return more > 0 ? listed + "; and in " + more + " more cases" : listed + ".";

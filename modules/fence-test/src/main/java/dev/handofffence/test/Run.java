@@ -60,18 +60,18 @@ final class Run {
 
   /** Injects the fault the first time its point is reached. */
   void reach(Point point, WatchedAttempt attempt) throws Exception {
-    if (isNow(point)) {
+    if (shouldInject(point)) {
       if (!scenario.equals(Faults.NONE)) {
-        attempt.note("[" + scenario.when() + "]");
+        attempt.note("[" + scenario.description() + "]");
       }
       scenario.fault().inject(attempt);
     }
   }
 
-  private synchronized boolean isNow(Point point) {
-    boolean isNow = !injected && point == scenario.at();
-    injected |= isNow;
-    return isNow;
+  private synchronized boolean shouldInject(Point point) {
+    boolean shouldInject = !injected && point == scenario.point();
+    injected |= shouldInject;
+    return shouldInject;
   }
 
   /** Observes a call of the provider. */

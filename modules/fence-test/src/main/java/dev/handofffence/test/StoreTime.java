@@ -92,7 +92,7 @@ final class StoreTime {
   /** Lists jobs in an application transaction, whose role may see only one scope at a time. */
   List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();
-    String before = StoreTimeSql.scopes(tx);
+    String previousScopes = StoreTimeSql.scopes(tx);
     StoreTimeSql.setScopes(
         tx,
         StoreTimeSql.seesAllScopes(tx)
@@ -101,7 +101,7 @@ final class StoreTime {
     try {
       return StoreTimeSql.enqueued(tx, contract.name());
     } finally {
-      StoreTimeSql.setScopes(tx, before);
+      StoreTimeSql.setScopes(tx, previousScopes);
     }
   }
 

@@ -28,7 +28,7 @@ final class StoreTimeSql {
 
   private StoreTimeSql() {}
 
-  /** Lists all scopes for row-level security, in case the role is not the owner. */
+  /** Makes all scopes visible under row-level security, in case the role is not the owner. */
   static void showAllScopes(DSLContext tx) {
     setScopes(tx, allScopes(tx));
   }

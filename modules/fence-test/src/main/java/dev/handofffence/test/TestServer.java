@@ -29,8 +29,8 @@ final class TestServer {
   private final Server server;
   private final String prefix = "fence_test_" + UUID.randomUUID().toString().substring(0, 8) + '_';
   private final Map<Template, String> templates = new HashMap<>();
-  private final Map<String, Runnable> databases = new ConcurrentHashMap<>();
-  private int created;
+  private final Map<String, Runnable> dropActions = new ConcurrentHashMap<>();
+  private int databaseCount;
 
   private TestServer(Server server) {
     this.server = server;
@@ -61,7 +61,7 @@ final class TestServer {
     String source = templates.get(template);
     if (source == null) {
       source = create("template1");
-      fill(source, template);
+      migrate(source, template);
       templates.put(template, source);
     }
     String name = create(source);
@@ -77,13 +77,13 @@ final class TestServer {
   }
 
   private String create(String template) {
-    String name = prefix + ++created;
+    String name = prefix + ++databaseCount;
     ServerSql.createDatabase(superuser("postgres"), name, template, APPLICATION);
-    databases.put(name, () -> ServerSql.dropDatabase(superuser("postgres"), name));
+    dropActions.put(name, () -> ServerSql.dropDatabase(superuser("postgres"), name));
     return name;
   }
 
-  private void fill(String database, Template template) {
+  private void migrate(String database, Template template) {
     try (HikariDataSource application = pool(database, APPLICATION);
         HikariDataSource owner = pool(database, OWNER)) {
       if (template.restrictedRoles) {
@@ -104,7 +104,7 @@ final class TestServer {
 
   private void drop(String database, List<HikariDataSource> pools) {
     pools.forEach(HikariDataSource::close);
-    Runnable drop = databases.remove(database);
+    Runnable drop = dropActions.remove(database);
     if (drop != null) {
       drop.run();
     }
@@ -130,7 +130,7 @@ final class TestServer {
 
   private void stop() {
     if (!server.isTemporary()) {
-      databases.values().forEach(Runnable::run);
+      dropActions.values().forEach(Runnable::run);
     }
     server.stop();
   }

@@ -31,7 +31,7 @@ final class WatchedAttempt {
     final Phase phase;
     final boolean afterCancellation;
 
-    /** Whether it has reached the provider. */
+    /** Whether the call has reached the provider. */
     boolean applied;
 
     /** Whether the call had a new effect. */
@@ -110,7 +110,7 @@ final class WatchedAttempt {
   }
 
   /** Records an exception type that the executor passes to {@code ifThrown}. */
-  void maps(Class<?> type) {
+  void recordMappedType(Class<?> type) {
     mappedTypes.add(type);
   }
 
@@ -178,11 +178,11 @@ final class WatchedAttempt {
     transaction = tx;
     try {
       reach(Point.CALLBACK);
-      T response = callback.run(transaction);
-      note(isAllowed.test(response) ? "callback allowed" : "callback denied");
-      denied |= !isAllowed.test(response);
+      T result = callback.run(transaction);
+      note(isAllowed.test(result) ? "callback allowed" : "callback denied");
+      denied |= !isAllowed.test(result);
       reach(Point.CALLBACK_RETURNED);
-      return response;
+      return result;
     } catch (Exception e) {
       threw(e);
       throw Sneaky.thrown(e);
@@ -193,8 +193,8 @@ final class WatchedAttempt {
   }
 
   /** Replaces the callback's context with an instrumented one for the same transaction. */
-  void transaction(DSLContext other) {
-    transaction = other;
+  void transaction(DSLContext instrumented) {
+    transaction = instrumented;
   }
 
   /** Records a confirmed commit, after which the provider may be called. */
@@ -242,9 +242,9 @@ final class WatchedAttempt {
     return calls.stream().anyMatch(call -> call.applied);
   }
 
-  void returned(@Nullable WorkExit<?> how) {
-    exit = how;
-    note("returned " + Exits.describe(how));
+  void returned(@Nullable WorkExit<?> returnedExit) {
+    exit = returnedExit;
+    note("returned " + Exits.describe(returnedExit));
   }
 
   @Nullable WorkExit<?> exit() {

@@ -16,18 +16,18 @@ import org.jooq.DSLContext;
 /** Wraps an executor to record its behavior. */
 class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
 
-  private final WorkExecutor<P, R> application;
-  private final Supplier<Run> runs;
+  private final WorkExecutor<P, R> delegate;
+  private final Supplier<Run> currentRun;
 
-  private WatchedExecutor(WorkExecutor<P, R> application, Supplier<Run> runs) {
-    this.application = application;
-    this.runs = runs;
+  private WatchedExecutor(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+    this.delegate = delegate;
+    this.currentRun = currentRun;
   }
 
-  static <P, R> WorkExecutor<P, R> of(WorkExecutor<P, R> application, Supplier<Run> runs) {
-    return application instanceof WorkReconciler<?, ?>
-        ? new Reconciling<>(application, runs)
-        : new WatchedExecutor<>(application, runs);
+  static <P, R> WorkExecutor<P, R> of(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+    return delegate instanceof WorkReconciler<?, ?>
+        ? new Reconciling<>(delegate, currentRun)
+        : new WatchedExecutor<>(delegate, currentRun);
   }
 
   /**
@@ -36,7 +36,7 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
    */
   @Override
   public WorkContract<P, R> contract() {
-    WorkContract<P, R> declared = application.contract();
+    WorkContract<P, R> declared = delegate.contract();
     return declared
         .provider()
         .map(each -> declared.provider(Provider.named("failure-modes")))
@@ -45,11 +45,11 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
 
   @Override
   public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
-    Run run = runs.get();
+    Run run = currentRun.get();
     WatchedAttempt attempt = run.begin(work);
     try {
       attempt.reach(Point.BEGUN);
-      WorkExit<R> exit = application.execute(new WatchedWork<>(work, attempt));
+      WorkExit<R> exit = delegate.execute(new WatchedWork<>(work, attempt));
       attempt.returned(exit);
       attempt.reach(Point.RETURNED);
       return exit;
@@ -63,13 +63,13 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
   }
 
   @Override
-  @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
+  @SuppressWarnings("unchecked") // the executor and the handler share a contract
   public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
-    if (application instanceof WorkCompletionHandler<?, ?> listener) {
+    if (delegate instanceof WorkCompletionHandler<?, ?> handler) {
       try {
-        ((WorkCompletionHandler<P, R>) listener).onCompletion(tx, work);
+        ((WorkCompletionHandler<P, R>) handler).onCompletion(tx, work);
       } catch (Throwable e) {
-        runs.get().completionThrew(e);
+        currentRun.get().completionThrew(e);
         throw e;
       }
     }
@@ -82,9 +82,9 @@ class WatchedExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler
     private final WorkReconciler<P, R> reconciler;
 
     @SuppressWarnings("unchecked") // the executor and the reconciler share a contract
-    Reconciling(WorkExecutor<P, R> application, Supplier<Run> runs) {
-      super(application, runs);
-      this.reconciler = (WorkReconciler<P, R>) application;
+    Reconciling(WorkExecutor<P, R> delegate, Supplier<Run> currentRun) {
+      super(delegate, currentRun);
+      this.reconciler = (WorkReconciler<P, R>) delegate;
     }
 
     @Override

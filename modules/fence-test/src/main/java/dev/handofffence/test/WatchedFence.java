@@ -22,16 +22,16 @@ record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements Hando
   @Override
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Configuration transaction, HandoffCallback<X> callback, CancellationToken token) throws X {
-    return this.<X>observed(
+    return this.<X>observe(
         () ->
             fence.execute(
                 transaction,
                 (HandoffCallback<X>)
-                    (same, given) ->
+                    (callbackTx, callbackToken) ->
                         attempt.callback(
-                            same.dsl(),
-                            tx -> callback.authorizeAndRecord(tx.configuration(), given),
-                            message -> message),
+                            callbackTx.dsl(),
+                            tx -> callback.authorizeAndRecord(tx.configuration(), callbackToken),
+                            allowed -> allowed),
                 token));
   }
 
@@ -39,20 +39,20 @@ record WatchedFence(HandoffFence fence, WatchedAttempt attempt) implements Hando
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Connection transaction, ConnectionHandoffCallback<X> callback, CancellationToken token)
       throws X {
-    return this.<X>observed(
+    return this.<X>observe(
         () ->
             fence.execute(
                 transaction,
                 (ConnectionHandoffCallback<X>)
-                    (same, given) ->
+                    (callbackTx, callbackToken) ->
                         attempt.callback(
-                            DSL.using(same, SQLDialect.POSTGRES),
-                            tx -> callback.authorizeAndRecord(same, given),
-                            message -> message),
+                            DSL.using(callbackTx, SQLDialect.POSTGRES),
+                            tx -> callback.authorizeAndRecord(callbackTx, callbackToken),
+                            allowed -> allowed),
                 token));
   }
 
-  private <X extends Exception> OperationResult<HandoffResult> observed(Decision<X> decision)
+  private <X extends Exception> OperationResult<HandoffResult> observe(Decision<X> decision)
       throws X {
     attempt.usedFence();
     attempt.enter(Phase.DECIDING);

@@ -17,7 +17,7 @@ record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
   @Override
   public <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
-    attempt.maps(type);
+    attempt.recordMappedType(type);
     return new WatchedHandoff<>(handoff.ifThrown(type, exit), attempt);
   }
 
@@ -26,10 +26,10 @@ record WatchedHandoff<T, R>(Handoff<T, R> handoff, WatchedAttempt attempt)
     attempt.enter(Phase.DECIDING);
     WorkExit<R> exit =
         handoff.thenSubmit(
-            (key, read) -> {
+            (key, value) -> {
               attempt.committed();
               try {
-                return send.send(key, read);
+                return send.send(key, value);
               } catch (Exception e) {
                 attempt.threw(e);
                 throw e;

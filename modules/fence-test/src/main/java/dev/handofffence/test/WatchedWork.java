@@ -26,7 +26,7 @@ final class WatchedWork<P, R> implements WorkContext<P, R> {
   @Override
   public Handoff<Void, R> handOff(Callback callback) {
     return new WatchedHandoff<>(
-        work.handOff(tx -> watched.callback(tx, callback::authorizeAndRecord, message -> message)),
+        work.handOff(tx -> watched.callback(tx, callback::authorizeAndRecord, allowed -> allowed)),
         watched);
   }
 

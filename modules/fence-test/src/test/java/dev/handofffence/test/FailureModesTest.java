@@ -4,7 +4,7 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static dev.handofffence.WorkExit.retryBeforeEffect;
 import static dev.handofffence.WorkExit.succeeded;
-import static dev.handofffence.test.TestingPageTest.withoutSpaces;
+import static dev.handofffence.test.TestingPageTest.normalizeWhitespace;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -81,7 +81,7 @@ final class FailureModesTest {
         .message()
         .satisfies(
             message ->
-                assertThat(withoutSpaces(message))
+                assertThat(normalizeWhitespace(message))
                     .contains(
                         mistake.symptom() + " Seen when " + when + ":", "Fix: " + mistake.fix()));
   }
@@ -126,7 +126,7 @@ final class FailureModesTest {
     try {
       OperationResult<HandoffResult> response =
           db.transactionResult(
-              tx -> work.fence().execute(tx, (same, token) -> true, work.cancellation()));
+              tx -> work.fence().execute(tx, (callbackTx, token) -> true, work.cancellation()));
       if (!response.isSuccess()) {
         return false;
       }

@@ -72,9 +72,9 @@ final class TestWorkerTest {
   @Test
   void scheduledRetries_runOnTime() {
     failBefore(2);
-    RetryPolicy plan =
+    RetryPolicy policy =
         RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
-    Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retryPolicy(plan));
+    Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retryPolicy(policy));
     assertThat(work.attempt()).isEqualTo(1);
     worker.advance(Duration.ofHours(2));
     assertThat(queue.find(CONTRACT, "mail-1").orElseThrow().attempt()).isEqualTo(2);
@@ -174,8 +174,8 @@ final class TestWorkerTest {
   final class NestedClass {
 
     @Test
-    void usesTheSameDatabase(WorkQueue ofMethod) {
-      assertThat(ofMethod).isSameAs(queue);
+    void usesTheSameDatabase(WorkQueue injectedQueue) {
+      assertThat(injectedQueue).isSameAs(queue);
       worker.run(CONTRACT.request("mail-1", "hello"));
       assertThat(state()).isEqualTo(WorkState.SUCCEEDED);
     }

@@ -27,11 +27,11 @@ final class TestingPageTest {
     assertThat(examples).hasSizeGreaterThan(3);
     for (MatchResult example : examples) {
       String source = Files.readString(SOURCES.resolve(example.group(1)));
-      assertThat(withoutSpaces(source)).contains(withoutSpaces(example.group(2)));
+      assertThat(normalizeWhitespace(source)).contains(normalizeWhitespace(example.group(2)));
     }
   }
 
-  static String withoutSpaces(String text) {
+  static String normalizeWhitespace(String text) {
     return text.replaceAll("\\s+", " ");
   }
 }

@@ -114,13 +114,13 @@ final class StoreReader {
   }
 
   void read() throws SQLException {
-    each("SELECT epoch_no, activated_at FROM durable.epoch", this::epoch);
-    each(CONTRACTS, row -> contracts.put(row.getLong("contract_key"), contract(row)));
-    each("SELECT * FROM durable.work JOIN durable.scope USING (scope_key)", this::work);
-    each("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
-    each(PERMITS, row -> add(row, permit(row)));
-    each("SELECT * FROM durable.work_event", row -> add(row, event(row)));
-    each(
+    forEachRow("SELECT epoch_no, activated_at FROM durable.epoch", this::epoch);
+    forEachRow(CONTRACTS, row -> contracts.put(row.getLong("contract_key"), contract(row)));
+    forEachRow("SELECT * FROM durable.work JOIN durable.scope USING (scope_key)", this::work);
+    forEachRow("SELECT * FROM durable.dispatch", row -> add(row, dispatch(row)));
+    forEachRow(PERMITS, row -> add(row, permit(row)));
+    forEachRow("SELECT * FROM durable.work_event", row -> add(row, event(row)));
+    forEachRow(
         "SELECT * FROM durable.outcome",
         row ->
             add(
@@ -129,30 +129,30 @@ final class StoreReader {
                     time(row, "recorded_at"),
                     row.getString("kind"),
                     row.getInt("lease_generation"))));
-    each(
+    forEachRow(
         "SELECT * FROM durable.permit WHERE code = 'pending' AND reference IS NOT NULL",
         row -> add(row, new Fact.Pending(time(row, "settled_at"))));
-    each(
+    forEachRow(
         "SELECT * FROM durable.handoff",
         row ->
             add(
                 row,
                 new Fact.HandoffRecord(time(row, "recorded_at"), row.getInt("lease_generation"))));
-    each(RECOVERIES, row -> add(row, recovered(row)));
-    each(
+    forEachRow(RECOVERIES, row -> add(row, recovered(row)));
+    forEachRow(
         "SELECT * FROM durable.failover WHERE NOT lossless",
         row -> facts.accept(null, new Fact.Failover(time(row, "detected_at"))));
-    each(PAUSES, row -> add(row, new Fact.Paused(time(row, "paused_at"))));
-    each(USAGE, row -> add(row, usage(row)));
-    each(RUNS, row -> add(row, run(row)));
+    forEachRow(PAUSES, row -> add(row, new Fact.Paused(time(row, "paused_at"))));
+    forEachRow(USAGE, row -> add(row, usage(row)));
+    forEachRow(RUNS, row -> add(row, run(row)));
   }
 
   void readLedger() throws SQLException {
-    each(HANDOFFS, row -> add(row, handoff(row)));
-    each("SELECT * FROM app.completion", row -> add(row, completion(row)));
+    forEachRow(HANDOFFS, row -> add(row, handoff(row)));
+    forEachRow("SELECT * FROM app.completion", row -> add(row, completion(row)));
   }
 
-  private void each(String query, RowReader reader) throws SQLException {
+  private void forEachRow(String query, RowReader reader) throws SQLException {
     try (var statement = superuser.createStatement();
         var rows = statement.executeQuery(query)) {
       while (rows.next()) {

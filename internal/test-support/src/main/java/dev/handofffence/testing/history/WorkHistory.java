@@ -119,7 +119,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
                     next ->
                         next.generation() > evidence.generation()
                             && next.at().isBefore(evidence.at()));
-    return all(Finished.class).anyMatch(end -> end.at().isBefore(evidence.at()))
+    return all(Finished.class).anyMatch(finished -> finished.at().isBefore(evidence.at()))
         || (!isRepeatable()
             && (wasClaimedAgain || all(Effect.class).filter(Effect::responseSent).count() > 1));
   }
@@ -183,7 +183,9 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .map(
             contract ->
                 repeat.at().plus(contract.attemptTimeout()).minus(contract.idempotencyWindow()))
-        .anyMatch(limit -> permits("unresolved").anyMatch(first -> !first.at().isAfter(limit)));
+        .anyMatch(
+            windowStart ->
+                permits("unresolved").anyMatch(first -> !first.at().isAfter(windowStart)));
   }
 
   /** Returns the earliest due time allowed by the request and the retry schedule. */
@@ -222,7 +224,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .filter(restore -> !effect.at().isBefore(restore.backupTime()))
         .anyMatch(
             restore ->
-                all(Finished.class).allMatch(end -> end.at().isBefore(restore.backupTime())));
+                all(Finished.class)
+                    .allMatch(finished -> finished.at().isBefore(restore.backupTime())));
   }
 
   /** Returns whether an operator or reconciler issued a command in this interval. */

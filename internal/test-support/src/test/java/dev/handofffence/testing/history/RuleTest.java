@@ -234,22 +234,22 @@ class RuleTest {
         Rule.CONFLICT_HAS_A_CAUSE,
         succeeded("provider_keyed").and(late, conflict),
         finished("failed").and(late, conflict));
-    boundary(Rule.PAUSED_JOB_IS_NOT_CLAIMED, new Fact.Paused(at(9)), new Fact.Paused(at(10)));
-    boundary(
+    ruleWithFact(Rule.PAUSED_JOB_IS_NOT_CLAIMED, new Fact.Paused(at(9)), new Fact.Paused(at(10)));
+    ruleWithFact(
         Rule.CONCURRENCY_IS_LIMITED,
         new Fact.Usage(at(10), "concurrency", false, 3, 2),
         new Fact.Usage(at(10), "concurrency", false, 2, 2));
-    boundary(
+    ruleWithFact(
         Rule.RATE_IS_LIMITED,
         new Fact.Usage(at(10), "rate", true, 3, 2),
         new Fact.Usage(at(10), "rate", true, 2, 2));
-    boundary(
+    ruleWithFact(
         Rule.SCHEDULE_FIRES_EACH_RUN_ONCE,
         new Fact.Run(at(0), at(1), 1, at(9), at(9)),
         new Fact.Run(at(0), at(0), 1, at(9), at(9)));
   }
 
-  private static void boundary(Rule rule, Fact violating, Fact valid) {
+  private static void ruleWithFact(Rule rule, Fact violating, Fact valid) {
     rule(rule, succeeded("idempotent").and(violating), succeeded("idempotent").and(valid));
   }
 

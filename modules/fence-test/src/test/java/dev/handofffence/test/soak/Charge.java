@@ -52,7 +52,7 @@ record Charge(WorkContract<String, String> contract, Shop shop, Optional<Runnabl
     if (order.stall != Stall.BEFORE_HANDOFF) {
       pause.ifPresent(Runnable::run);
     }
-    if (exit instanceof WorkExit.Succeeded<?> && shop.exists(order, work.id())) {
+    if (exit instanceof WorkExit.Succeeded<?> && shop.isCurrentJob(order, work.id())) {
       order.confirmed = true;
     }
     return exit;

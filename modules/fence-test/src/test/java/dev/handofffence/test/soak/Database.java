@@ -34,21 +34,21 @@ final class Database implements AutoCloseable {
 
   final HikariDataSource pool = new HikariDataSource();
 
-  private final PGSimpleDataSource address = new PGSimpleDataSource();
+  private final PGSimpleDataSource dataSource = new PGSimpleDataSource();
   private PostgresCluster primary =
       PostgresCluster.startPrimary(Map.of("fsync", "off", "shared_buffers", "32MB"));
   private Optional<PostgresCluster> standby = Optional.empty();
 
   Database() {
     sql(primary).execute("CREATE ROLE shop LOGIN; ALTER DATABASE postgres OWNER TO shop");
-    address.setUrl(primary.jdbcUrl("postgres", "shop"));
-    pool.setDataSource(address);
+    dataSource.setUrl(primary.jdbcUrl("postgres", "shop"));
+    pool.setDataSource(dataSource);
     pool.setMinimumIdle(0);
     pool.setMaximumPoolSize(40);
   }
 
   /** Simulates elapsed time by moving every stored timestamp into the past. */
-  void pass(Duration time) {
+  void advanceTime(Duration time) {
     executeGenerated(SHIFT, time.toString());
   }
 
@@ -90,8 +90,8 @@ final class Database implements AutoCloseable {
     primary = standby.orElseThrow();
     standby = Optional.empty();
     primary.promote();
-    pass(lag);
-    address.setPortNumbers(new int[] {primary.port()});
+    advanceTime(lag);
+    dataSource.setPortNumbers(new int[] {primary.port()});
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 

@@ -69,14 +69,14 @@ record Failovers(Shop shop, Operator operator) {
     failOver("lossy", shop.now.minus(cutAt));
     for (Order order : shop.orders) {
       order.survivedAsynchronousFailover = true;
-      Replicated known = replicated.get(order.key);
-      if (known == null) {
+      Replicated snapshot = replicated.get(order.key);
+      if (snapshot == null) {
         repeatEnqueue(order);
       } else {
-        rewind(order, known);
+        rewind(order, snapshot);
       }
     }
-    shop.pass(downtime);
+    shop.advanceTime(downtime);
     shop.runWorker();
     new Oracle(shop).check();
     if (latest().acknowledgedAt().isPresent()) {
@@ -110,12 +110,12 @@ record Failovers(Shop shop, Operator operator) {
         : Optional.empty();
   }
 
-  private void rewind(Order order, Replicated known) {
-    order.confirmed = known.confirmed;
-    order.chargesAtCancellation = known.cancellation;
-    if (order.charges() > known.charges
+  private void rewind(Order order, Replicated snapshot) {
+    order.confirmed = snapshot.confirmed;
+    order.chargesAtCancellation = snapshot.cancellation;
+    if (order.charges() > snapshot.charges
         && operator.retried.contains(order.key)
-        && known.job.state().isTerminal()) {
+        && snapshot.job.state().isTerminal()) {
       order.limits.add(KnownLimit.LOST_RETRY);
     }
   }

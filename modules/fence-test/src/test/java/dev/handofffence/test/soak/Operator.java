@@ -32,8 +32,8 @@ final class Operator {
 
   void act() {
     switch (shop.random.nextInt(6)) {
-      case 0 -> retryAll(anyFilter());
-      case 1 -> preview(anyFilter());
+      case 0 -> retryAll(randomFilter());
+      case 1 -> preview(randomFilter());
       case 2 -> confirm();
       case 3 ->
           shop.jobs().values().stream()
@@ -46,8 +46,8 @@ final class Operator {
     }
   }
 
-  private WorkFilter anyFilter() {
-    return shop.any(
+  private WorkFilter randomFilter() {
+    return shop.pickRandom(
         List.of(
             WorkFilter.all(),
             WorkFilter.byState(WorkState.READY),
@@ -59,7 +59,7 @@ final class Operator {
     for (WorkView job : changedBy(() -> shop.operator.retry(filter, AUDIT))) {
       oracle.require(
           !job.rejected(), shop.order(job.key()), "a bulk retry included a rejected job");
-      noteRetry(job);
+      recordRetry(job);
     }
   }
 
@@ -82,7 +82,7 @@ final class Operator {
           previewed.contains(new WorkRevision(job.scope(), job.workId(), job.revision())),
           shop.order(job.key()),
           "changed without approval");
-      noteRetry(job);
+      recordRetry(job);
     }
   }
 
@@ -93,7 +93,7 @@ final class Operator {
         && order.chargesAtCancellation.isEmpty()
         && shop.now.compareTo(order.startTime) >= 0
         && shop.operator.retry(WorkFilter.byId(job.workId()), AUDIT).changed() > 0) {
-      noteRetry(job);
+      recordRetry(job);
     }
   }
 
@@ -108,7 +108,7 @@ final class Operator {
     }
   }
 
-  private void noteRetry(WorkView job) {
+  private void recordRetry(WorkView job) {
     shop.log(job.key() + " is retried from " + job.state());
     shop.count("operator retries", 1);
     retried.add(job.key());

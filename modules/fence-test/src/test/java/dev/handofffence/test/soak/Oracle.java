@@ -62,7 +62,7 @@ record Oracle(Shop shop) {
     boolean leased = job.state() == WorkState.LEASED;
     require(!succeeded || order.charges() > 0, order, "succeeded without a charge");
     require(
-        !deniesCharge(order, job) || isDocumented(order, job),
+        !isUnsuccessfulDespiteCharge(order, job) || isDocumented(order, job),
         order,
         "charged, but recorded as having no effect");
     require(
@@ -88,14 +88,15 @@ record Oracle(Shop shop) {
   }
 
   /**
-   * A limit excuses the final state, but only the rejection of a forgotten key may hide the effect.
+   * Returns whether a known limit explains the wrong final state. The store must still report a
+   * possible effect, unless the provider rejected an expired key.
    */
   private boolean isDocumented(Order order, WorkView job) {
     return (order.limits.contains(KnownLimit.OLD_KEY_WITHOUT_RECONCILER) && job.rejected())
         || (!order.limits.isEmpty() && shop.operator.details(job).effect() != Effect.NO);
   }
 
-  private static boolean deniesCharge(Order order, WorkView job) {
+  private static boolean isUnsuccessfulDespiteCharge(Order order, WorkView job) {
     return order.charges() > 0
         && job.state().isTerminal()
         && job.state() != WorkState.SUCCEEDED
@@ -118,7 +119,7 @@ record Oracle(Shop shop) {
       }
       if (order.charges() > 1 && order.safety != ProviderSafety.IDEMPOTENT) {
         shop.count("documented limit: repeated " + order.safety + " after " + order.limits, 1);
-      } else if (deniesCharge(order, job)) {
+      } else if (isUnsuccessfulDespiteCharge(order, job)) {
         shop.count("documented limit: unsuccessful despite a charge after " + order.limits, 1);
       }
       shop.count("conflicts", order.hasConflict ? 1 : 0);
@@ -132,8 +133,8 @@ record Oracle(Shop shop) {
             && (order.hasConflict || order.chargesAtCancellation.isPresent()));
   }
 
-  void require(boolean holds, Order order, String violation) {
-    if (holds) {
+  void require(boolean condition, Order order, String violation) {
+    if (condition) {
       return;
     }
     StringJoiner message = new StringJoiner("\n  ");

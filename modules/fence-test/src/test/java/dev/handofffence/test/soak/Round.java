@@ -14,7 +14,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Triggers every hazard once, in random order and among random events, then finishes all jobs. */
+/**
+ * Runs every fault scenario once, in random order and among random events, then finishes all jobs.
+ */
 final class Round {
 
   private static final List<ProviderSafety> SAFETIES = List.of(ProviderSafety.values());
@@ -35,7 +37,7 @@ final class Round {
 
   void run() {
     shop.registerWorker();
-    List<Runnable> hazards =
+    List<Runnable> scenarios =
         new ArrayList<>(
             List.of(
                 this::expiredKey,
@@ -44,11 +46,11 @@ final class Round {
                 this::lostCommits,
                 this::lostEnqueues,
                 this::outage));
-    Collections.shuffle(hazards, shop.random);
-    for (Runnable hazard : hazards) {
+    Collections.shuffle(scenarios, shop.random);
+    for (Runnable scenario : scenarios) {
       traffic();
-      shop.pass(Duration.ofHours(1)); // in a replay period, new jobs might not be due
-      hazard.run();
+      shop.advanceTime(Duration.ofHours(1)); // in a replay period, new jobs might not be due
+      scenario.run();
       oracle.check();
     }
     finish();
@@ -57,11 +59,11 @@ final class Round {
   private void expiredKey() {
     Order order = shop.place(PROVIDER_KEYED, Response.LOST_RESPONSE);
     shop.runWorker();
-    shop.pass(Duration.ofHours(25));
+    shop.advanceTime(Duration.ofHours(25));
     if (shop.random.nextBoolean()) {
       operator.retry(shop.job(order));
     } else {
-      shop.pass(Duration.ofDays(3));
+      shop.advanceTime(Duration.ofDays(3));
     }
     shop.runWorker();
   }
@@ -95,10 +97,10 @@ final class Round {
   }
 
   private void lostCommits() {
-    Order delayed = shop.place(shop.any(SAFETIES), Response.UNREACHABLE);
+    Order delayed = shop.place(shop.pickRandom(SAFETIES), Response.UNREACHABLE);
     shop.runWorker();
     SAFETIES.forEach(shop::place);
-    Order revoked = shop.place(shop.any(SAFETIES));
+    Order revoked = shop.place(shop.pickRandom(SAFETIES));
     failovers.lossy(
         Duration.ZERO,
         () -> {
@@ -119,7 +121,7 @@ final class Round {
           List<Order> revoked = SAFETIES.stream().map(shop::place).toList();
           shop.runWorker();
           revoked.forEach(order -> order.denied = true);
-          shop.pass(Duration.ofHours(5));
+          shop.advanceTime(Duration.ofHours(5));
         });
   }
 
@@ -133,7 +135,7 @@ final class Round {
           switch (shop.random.nextInt(5)) {
             case 0 -> failovers.synchronous(this::traffic);
             case 1 -> failovers.lossless(this::traffic);
-            case 2 -> failovers.lossy(Duration.ofMinutes(shop.any(MINUTES)), this::traffic);
+            case 2 -> failovers.lossy(Duration.ofMinutes(shop.pickRandom(MINUTES)), this::traffic);
             case 3 -> {
               shop.log("the server crashes");
               shop.count("server crashes", 1);
@@ -157,7 +159,7 @@ final class Round {
   }
 
   private void expireLeases() {
-    shop.pass(Charge.LEASE.plusMinutes(1));
+    shop.advanceTime(Charge.LEASE.plusMinutes(1));
     shop.runWorker();
   }
 
@@ -165,13 +167,15 @@ final class Round {
     SAFETIES.forEach(this::placeRandom);
     for (int step = 0; step < 8; step++) {
       Order order =
-          shop.any(shop.orders.subList(Math.max(0, shop.orders.size() - 16), shop.orders.size()));
+          shop.pickRandom(
+              shop.orders.subList(Math.max(0, shop.orders.size() - 16), shop.orders.size()));
       switch (shop.random.nextInt(14)) {
         case 0 -> shop.cancel(order);
         case 1 -> shop.deliverWebhook(order);
         case 2 -> order.denied = !order.denied;
-        case 3 -> shop.schedule(shop.any(SAFETIES), Duration.ofMinutes(shop.any(MINUTES)));
-        case 4, 5 -> shop.pass(Duration.ofMinutes(shop.any(MINUTES)));
+        case 3 ->
+            shop.schedule(shop.pickRandom(SAFETIES), Duration.ofMinutes(shop.pickRandom(MINUTES)));
+        case 4, 5 -> shop.advanceTime(Duration.ofMinutes(shop.pickRandom(MINUTES)));
         case 6, 7, 8, 9 -> operator.act();
         default -> shop.runWorker();
       }
@@ -181,10 +185,10 @@ final class Round {
 
   private void placeRandom(ProviderSafety safety) {
     Response[] responses =
-        Stream.generate(() -> shop.any(List.of(Response.values())))
+        Stream.generate(() -> shop.pickRandom(List.of(Response.values())))
             .limit(1L + shop.random.nextInt(3))
             .toArray(Response[]::new);
-    shop.place(safety, responses).stall = shop.any(List.of(Stall.values()));
+    shop.place(safety, responses).stall = shop.pickRandom(List.of(Stall.values()));
   }
 
   private void finish() {
@@ -196,7 +200,7 @@ final class Round {
     for (int day = 0;
         day < MAX_DAYS_TO_FINISH && !shop.jobs().values().stream().allMatch(oracle::isFinished);
         day++) {
-      shop.pass(Duration.ofHours(25));
+      shop.advanceTime(Duration.ofHours(25));
       shop.jobs().values().forEach(operator::resolve);
       shop.jobs().values().forEach(operator::retry);
       shop.runWorker();

@@ -47,7 +47,7 @@ final class Shop {
 
   private final Map<String, Long> totals;
   private final Map<String, UUID> jobIds = new ConcurrentHashMap<>();
-  private final Worker.Builder healthy;
+  private final Worker.Builder healthyWorker;
 
   Shop(Database database, long seed, Map<String, Long> totals) {
     this.database = database;
@@ -56,7 +56,7 @@ final class Shop {
     this.random = new Random(seed);
     this.totals = totals;
     this.reconcilesKeyedJobs = random.nextBoolean();
-    this.healthy = worker(Optional.empty()).concurrency(3);
+    this.healthyWorker = worker(Optional.empty()).concurrency(3);
   }
 
   Worker.Builder worker(Optional<Runnable> pause) {
@@ -79,7 +79,7 @@ final class Shop {
   }
 
   void runWorker() {
-    healthy
+    healthyWorker
         .runOnce(1_000, Simulation.TIMEOUT)
         .stoppedBy()
         .ifPresent(
@@ -88,8 +88,8 @@ final class Shop {
             });
   }
 
-  void pass(Duration time) {
-    database.pass(time);
+  void advanceTime(Duration time) {
+    database.advanceTime(time);
     orders.forEach(order -> order.provider.advance(time));
     now = now.plus(time);
   }
@@ -117,12 +117,12 @@ final class Shop {
     if (order.startTime.compareTo(now) > 0) {
       request = request.delay(delay);
     } else if (!jobIds.containsKey(order.key)) {
-      request = request.retryPolicy(any(POLICIES));
+      request = request.retryPolicy(pickRandom(POLICIES));
     }
     jobIds.put(order.key, queue.enqueueAndCommit(request).workId());
   }
 
-  boolean exists(Order order, UUID job) {
+  boolean isCurrentJob(Order order, UUID job) {
     return job.equals(jobIds.get(order.key));
   }
 
@@ -160,7 +160,7 @@ final class Shop {
     return jobs;
   }
 
-  <T> T any(List<T> choices) {
+  <T> T pickRandom(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 

@@ -44,7 +44,7 @@ public record Simulation(long seed, Duration time) implements Runnable {
         shop.count("rounds", 1);
         shop.count("simulated days", shop.now.toDays());
         database.deleteJobs();
-        database.pass(Duration.ofDays(1)); // ends the replay period
+        database.advanceTime(Duration.ofDays(1)); // ends the replay period
 
         LockSupport.parkNanos(PAUSE.toNanos());
       } while (System.nanoTime() - start < time.toNanos());
