@@ -84,6 +84,7 @@ public final class Benchmarks {
       runRounds(database);
       if (isSelected("workers")) {
         report.addNote(ManyWorkers.run(database, scaled(200)));
+        save();
       }
       if (isSelected("heap")) {
         report.addNote(SmallHeap.run(database, scaled(1_000_000)));

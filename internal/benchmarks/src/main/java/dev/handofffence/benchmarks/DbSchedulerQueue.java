@@ -59,6 +59,11 @@ final class DbSchedulerQueue implements JobQueue {
   }
 
   @Override
+  public int size() {
+    return DSL.using(shop.pool, SQLDialect.POSTGRES).fetchCount(DSL.table("scheduled_tasks"));
+  }
+
+  @Override
   public AutoCloseable startWorker() {
     DSL.using(shop.pool, SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
     Scheduler scheduler =

@@ -12,6 +12,8 @@ import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.util.List;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
@@ -44,6 +46,11 @@ final class FenceQueue implements JobQueue {
         orders.stream()
             .map(order -> contract.request("order-" + order, order.toString()))
             .toList());
+  }
+
+  @Override
+  public int size() {
+    return DSL.using(shop.pool, SQLDialect.POSTGRES).fetchCount(DSL.table("durable.dispatch"));
   }
 
   @Override

@@ -13,5 +13,8 @@ interface JobQueue {
   /** Creates a backlog. This is not measured. */
   void enqueueAll(List<Integer> orders);
 
+  /** Counts the stored jobs. Call it before a worker starts. */
+  int size();
+
   AutoCloseable startWorker();
 }

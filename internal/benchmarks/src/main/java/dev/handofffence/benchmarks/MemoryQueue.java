@@ -26,6 +26,11 @@ final class MemoryQueue implements JobQueue {
   }
 
   @Override
+  public int size() {
+    return backlog.size();
+  }
+
+  @Override
   public AutoCloseable startWorker() {
     return Trial.inParallel(shop.workload.concurrency(), List.copyOf(backlog), shop::run);
   }

@@ -137,7 +137,7 @@ final class Shop {
         db.fetchCount(DSL.table("orders"), DSL.condition("paid")));
   }
 
-  private static void require(String name, long expected, long actual) {
+  static void require(String name, long expected, long actual) {
     if (expected != actual) {
       throw new IllegalStateException(
           "Expected %d %s but found %d".formatted(expected, name, actual));

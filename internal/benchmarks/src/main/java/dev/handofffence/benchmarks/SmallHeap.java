@@ -10,7 +10,7 @@ final class SmallHeap {
 
   private SmallHeap() {}
 
-  /** Returns the result as a sentence. */
+  /** Returns the result as a sentence, or throws if the worker fails. */
   static String run(Database database, int backlog) throws Exception {
     int jobs = Math.max(1, backlog / 100);
     database.reset();
@@ -29,10 +29,16 @@ final class SmallHeap {
             SmallHeap.class.getName(),
             Integer.toString(jobs));
     worker.environment().put(Benchmarks.URL_VARIABLE, database.url());
-    boolean completed = worker.inheritIO().start().waitFor() == 0;
+    int exitCode = worker.inheritIO().start().waitFor();
+    if (exitCode != 0) {
+      throw new IllegalStateException(
+          Report.format(
+              "With %,d jobs waiting, the worker with %s exited with code %d",
+              backlog, MAX_HEAP, exitCode));
+    }
     return Report.format(
-        "With %,d jobs waiting, a worker with `%s` %s %,d payments.",
-        backlog, MAX_HEAP, completed ? "completed" : "failed to complete", jobs);
+        "With %,d jobs waiting, a worker with `%s` completed %,d payments.",
+        backlog, MAX_HEAP, jobs);
   }
 
   public static void main(String[] arguments) throws Exception {

@@ -45,6 +45,9 @@ final class Trial {
         sample = measure(shop, monitor, jobs);
       }
       shop.verify(jobs);
+      if (workload == Workload.ENQUEUE) {
+        Shop.require("stored jobs", jobs, queue.size());
+      }
       return sample;
     }
   }
