@@ -57,7 +57,7 @@ final class StoreTime {
     providers.add(provider);
   }
 
-  /** Shifts all timestamps into the past. */
+  /** Shifts timestamps into the past, except those of attempts and history. */
   void advance(Duration time) {
     owner.transaction(tx -> StoreTimeSql.advance(tx.dsl(), time));
     providers.forEach(provider -> provider.advance(time));

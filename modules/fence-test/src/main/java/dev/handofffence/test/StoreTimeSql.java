@@ -100,6 +100,8 @@ final class StoreTimeSql {
         from (select ? * interval '1 microsecond') as time (passed)
         """,
         micros);
+    advanceEpochs(tx, micros);
+    advancePendingOutcomes(tx, micros);
     tx.execute(
         """
         update durable.work
@@ -119,6 +121,33 @@ final class StoreTimeSql {
         micros);
     tx.execute(
         "update durable.completion_event set due_at = due_at - ? * interval '1 microsecond'",
+        micros);
+  }
+
+  /** The table is append-only. Other transactions never see its trigger disabled. */
+  private static void advanceEpochs(DSLContext tx, long micros) {
+    if (tx.fetch("select 1 from durable.epoch where epoch_no > 1").isEmpty()) {
+      return;
+    }
+    tx.execute("alter table durable.epoch disable trigger epoch_immutable_trg");
+    tx.execute(
+        "update durable.epoch set activated_at = activated_at - ? * interval '1 microsecond'",
+        micros);
+    tx.execute("alter table durable.epoch enable trigger epoch_immutable_trg");
+  }
+
+  /**
+   * Keeps pending outcomes before the end of their job, so it must run before jobs are shifted.
+   * Other outcomes are compared with permits and history, which are not shifted.
+   */
+  private static void advancePendingOutcomes(DSLContext tx, long micros) {
+    tx.execute(
+        """
+        update durable.outcome o set recorded_at = recorded_at - ? * interval '1 microsecond'
+        from durable.work w
+        where w.scope_key = o.scope_key and w.work_id = o.work_id
+          and o.kind = 'pending' and o.recorded_at <= w.finished_at
+        """,
         micros);
   }
 
