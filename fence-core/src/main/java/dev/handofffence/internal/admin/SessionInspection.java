@@ -36,15 +36,21 @@ final class SessionInspection {
                     row -> row.get(DoctorSql.NAME), row -> row.get(DoctorSql.SETTING)));
     long lockTimeout = millis(values, "lock_timeout");
     long statementTimeout = millis(values, "statement_timeout");
+    // Both recommendations keep the lock timeout below the statement timeout.
+    String lockAdvice =
+        statementTimeout == 0 || statementTimeout > 2_000 ? "2s" : Math.max(1, statementTimeout / 2) + "ms";
+    String statementAdvice = lockTimeout < 10_000 ? "10s" : 2 * lockTimeout / 1_000 + "s";
     List<Finding> findings = new ArrayList<>();
     if (lockTimeout == 0) {
-      findings.add(finding("lock_timeout", "2s", "can wait for a lock indefinitely"));
+      findings.add(finding("lock_timeout", lockAdvice, "can wait for a lock indefinitely"));
     }
     if (statementTimeout == 0) {
-      findings.add(finding("statement_timeout", "10s", "can run a statement indefinitely"));
+      findings.add(
+          finding("statement_timeout", statementAdvice, "can run a statement indefinitely"));
     } else if (lockTimeout >= statementTimeout) {
       findings.add(
-          finding("lock_timeout", "2s", "reach the statement timeout before the lock timeout"));
+          finding(
+              "lock_timeout", lockAdvice, "reach the statement timeout before the lock timeout"));
     }
     if (millis(values, "idle_in_transaction_session_timeout") == 0) {
       findings.add(

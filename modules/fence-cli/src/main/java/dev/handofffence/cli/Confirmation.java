@@ -42,8 +42,7 @@ final class Confirmation {
     }
     CommandResult dryRun = change.apply(operator.dryRun(), filter);
     Output.printCounts(command.err(), dryRun);
-    if (dryRun.changed() > 0
-        && !confirm(command, "Change these %,d jobs?".formatted(dryRun.changed()))) {
+    if (dryRun.changed() > 0 && !confirm(command, "Change %s?".formatted(jobs(dryRun.changed())))) {
       return Exit.USAGE;
     }
     CommandResult result = change.apply(operator, WorkFilter.exactly(dryRun.preview().jobs()));
@@ -63,5 +62,9 @@ final class Confirmation {
     }
     command.err().println("Not confirmed; nothing was changed. Pass --yes to skip the prompt.");
     return false;
+  }
+
+  static String jobs(long count) {
+    return count == 1 ? "1 job" : "%,d jobs".formatted(count);
   }
 }

@@ -53,7 +53,7 @@ abstract class FilteredCommand extends StoreCommand {
   private void reportProgress(CommandResult progress) {
     if (System.nanoTime() - reportedAt > PROGRESS_INTERVAL_NANOS) {
       reportedAt = System.nanoTime();
-      err().printf("%,d jobs processed%n", progress.changed());
+      err().println(Confirmation.jobs(progress.changed()) + " processed");
     }
   }
 }

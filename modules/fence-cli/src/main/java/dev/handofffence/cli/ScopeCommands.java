@@ -53,7 +53,8 @@ final class ScopeCommands {
         Rows.of("suspended", "dryRun").add(affected, true).printOne(out(), asJson);
         return Exit.OK;
       } else if (!confirmation.confirm(
-          this, "Permanently disable %s and suspend %,d jobs?".formatted(scope, affected))) {
+          this,
+          "Permanently disable %s and suspend %s?".formatted(scope, Confirmation.jobs(affected)))) {
         return Exit.USAGE;
       }
       long suspended = operator().disableScope(scope, audit.toAuditInfo());

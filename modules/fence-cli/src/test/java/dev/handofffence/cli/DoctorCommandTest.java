@@ -76,6 +76,24 @@ class DoctorCommandTest {
     assertThat(findings()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 1s", "2s, 2s", "30s, 0"})
+  void recommendedTimeout_fitsTheOtherTimeout(String lock, String statement) throws IOException {
+    setTimeouts(lock, statement);
+    try {
+      SHELL.sql(findings().get(0).get("fix").asText().replaceFirst(";.*", ""));
+
+      assertThat(findings()).isEmpty();
+    } finally {
+      setTimeouts("2s", "10s");
+    }
+  }
+
+  private static void setTimeouts(String lock, String statement) {
+    SHELL.sql("ALTER ROLE %p_runtime IN DATABASE %d SET lock_timeout = '" + lock + "'");
+    SHELL.sql("ALTER ROLE %p_runtime IN DATABASE %d SET statement_timeout = '" + statement + "'");
+  }
+
   @Test
   void oldTransaction_isReportedWithItsSession() throws IOException, SQLException {
     try (Connection connection = SHELL.connect()) {

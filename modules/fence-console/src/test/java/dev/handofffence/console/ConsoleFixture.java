@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -340,6 +341,7 @@ final class ConsoleFixture implements AutoCloseable {
     long endsAt = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(endsAt - System.nanoTime()).as("nanoseconds left to wait").isPositive();
+      LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
     }
   }
 
