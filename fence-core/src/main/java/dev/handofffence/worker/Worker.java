@@ -85,14 +85,17 @@ public interface Worker extends AutoCloseable {
     Builder schedule(Schedule... schedules);
 
     /**
-     * Replaces the settings of the provider with the same name, for example with limits from a
-     * configuration file. Starting the worker fails with DUR100 if no registered contract uses the
-     * provider. A contract without a declared provider is its own provider.
+     * Changes individual settings of the provider with the same name, for example from a
+     * configuration file. Every concurrency, rate and circuit breaker that the argument omits keeps
+     * its declared value, so this method cannot remove one, even with {@code Limit.none()}.
      *
-     * @param provider the settings that this worker stores instead of those in its contracts
+     * <p>Starting the worker fails with DUR100 if no registered contract uses the provider. A
+     * contract without a declared provider is its own provider.
+     *
+     * @param provider the provider's name and the settings to change
      * @return this builder
      */
-    Builder provider(Provider provider);
+    Builder mergeProvider(Provider provider);
 
     /**
      * Sets the maximum number of concurrent attempts. Default: four per processor, but at most a

@@ -228,4 +228,30 @@ class LimitTest {
                 sending(contract().provider(provider.limit(Limit.concurrency(1))), work -> OK));
     assertThatThrownBy(conflicting::start).hasMessageContaining("share one Provider constant");
   }
+
+  @Test
+  void mergeProvider_keepsTheSettingsThatItOmits() {
+    Provider name = Provider.named("merged");
+    Provider declared =
+        name.limit(Limit.concurrency(20).andRate(100, DAY))
+            .limitPerScope(Limit.concurrency(5).andRate(50, DAY))
+            .circuitBreaker(3, TIMEOUT)
+            .accountPerScope();
+    Provider expected =
+        declared
+            .limit(Limit.concurrency(2).andRate(100, DAY))
+            .limitPerScope(Limit.concurrency(5).andRate(7, TIMEOUT));
+    var contract = contract();
+    String stored = "SELECT string_agg(p::text, ' ' ORDER BY p::text) FROM durable.provider p";
+
+    flow.worker(contract.provider(declared), work -> OK)
+        .mergeProvider(name.limit(Limit.concurrency(2)))
+        .mergeProvider(name.limitPerScope(Limit.rate(7, TIMEOUT)))
+        .runOnce(1, TIMEOUT);
+
+    assertThat(flow.provider("merged").get(0).limit()).isEqualTo(expected.limit());
+    String merged = flow.store.database.queryValue(stored);
+    flow.run(contract.provider(expected), OK);
+    assertThat(merged).isEqualTo(flow.store.database.queryValue(stored));
+  }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.dispatch.ContractRow;
@@ -17,7 +18,7 @@ final class Registrations {
   private final List<Key> reconciled;
   private final Map<String, Provider> providers = new HashMap<>();
 
-  Registrations(Collection<Registration<?, ?>> registered, Collection<Provider> replacements) {
+  Registrations(Collection<Registration<?, ?>> registered, Collection<Provider> changes) {
     Map<Key, Registration<?, ?>> contracts = new HashMap<>();
     for (Registration<?, ?> contract : registered) {
       contract
@@ -34,10 +35,10 @@ final class Registrations {
             .filter(entry -> isReconciled(entry.getValue()))
             .map(Map.Entry::getKey)
             .toList();
-    replacements.forEach(this::replaceProvider);
+    changes.forEach(this::mergeProvider);
   }
 
-  private void replaceProvider(Provider provider) {
+  private void mergeProvider(Provider provider) {
     List<String> members =
         names().stream().filter(name -> providerName(name).equals(provider.name())).toList();
     if (members.isEmpty()) {
@@ -47,7 +48,32 @@ final class Registrations {
                   provider.name(),
                   names().stream().map(this::providerName).distinct().sorted().toList()));
     }
-    members.forEach(contract -> providers.put(contract, provider));
+    Provider merged =
+        members.stream()
+            .filter(providers::containsKey)
+            .map(providers::get)
+            .findAny()
+            .map(declared -> merge(declared, provider))
+            .orElse(provider);
+    members.forEach(contract -> providers.put(contract, merged));
+  }
+
+  private static Provider merge(Provider declared, Provider changes) {
+    Provider merged =
+        declared
+            .limit(merge(declared.limit(), changes.limit()))
+            .limitPerScope(merge(declared.limitPerScope(), changes.limitPerScope()));
+    if (changes.failureThreshold() > 0) {
+      merged = merged.circuitBreaker(changes.failureThreshold(), changes.cooldown());
+    }
+    return changes.hasAccountPerScope() ? merged.accountPerScope() : merged;
+  }
+
+  private static Limit merge(Limit declared, Limit changes) {
+    int concurrency = (changes.maxConcurrency() > 0 ? changes : declared).maxConcurrency();
+    Limit rate = changes.maxPerPeriod() > 0 ? changes : declared;
+    Limit merged = concurrency > 0 ? Limit.concurrency(concurrency) : Limit.none();
+    return rate.maxPerPeriod() > 0 ? merged.andRate(rate.maxPerPeriod(), rate.period()) : merged;
   }
 
   private String providerName(String contract) {

@@ -14,7 +14,9 @@ import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -33,7 +35,7 @@ public final class WorkerBuilder implements Worker.Builder {
   private final QueueContext queueContext;
   private final Map<String, Registration<?, ?>> contracts = new LinkedHashMap<>();
   private final Map<String, Schedule> schedules = new LinkedHashMap<>();
-  private final Map<String, Provider> providers = new LinkedHashMap<>();
+  private final List<Provider> providerChanges = new ArrayList<>();
   private DataSource dispatcher;
   private int concurrency;
   private @Nullable Executor threadPool;
@@ -96,8 +98,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   @Override
-  public Worker.Builder provider(Provider provider) {
-    providers.put(provider.name(), provider);
+  public Worker.Builder mergeProvider(Provider provider) {
+    providerChanges.add(Objects.requireNonNull(provider, "provider"));
     return changed();
   }
 
@@ -202,7 +204,7 @@ public final class WorkerBuilder implements Worker.Builder {
             queueContext,
             queueContext.store(),
             dispatcher,
-            new Registrations(contracts.values(), providers.values()),
+            new Registrations(contracts.values(), providerChanges),
             new Scheduler(
                 queueContext,
                 contracts.values().stream()

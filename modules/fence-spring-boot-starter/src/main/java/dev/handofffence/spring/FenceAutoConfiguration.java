@@ -126,7 +126,7 @@ class FenceAutoConfiguration {
             .stopTimeout(shutdown.stop());
     properties
         .providers()
-        .forEach((name, limits) -> worker.provider(limits.applyTo(name, executors.values())));
+        .forEach((name, limits) -> worker.mergeProvider(limits.applyTo(name, executors.values())));
     WorkerSettings settings = properties.worker();
     Optional.ofNullable(settings.concurrency()).ifPresent(worker::concurrency);
     Optional.ofNullable(settings.name()).ifPresent(worker::name);
