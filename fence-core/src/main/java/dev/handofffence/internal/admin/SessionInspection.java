@@ -38,7 +38,9 @@ final class SessionInspection {
     long statementTimeout = millis(values, "statement_timeout");
     // Both recommendations keep the lock timeout below the statement timeout.
     String lockAdvice =
-        statementTimeout == 0 || statementTimeout > 2_000 ? "2s" : Math.max(1, statementTimeout / 2) + "ms";
+        statementTimeout == 0 || statementTimeout > 2_000
+            ? "2s"
+            : Math.max(1, statementTimeout / 2) + "ms";
     String statementAdvice = lockTimeout < 10_000 ? "10s" : 2 * lockTimeout / 1_000 + "s";
     List<Finding> findings = new ArrayList<>();
     if (lockTimeout == 0) {
