@@ -31,7 +31,8 @@ CREATE TABLE durable.schedule
 );
 
 CREATE INDEX schedule_due_idx ON durable.schedule (due_at);
-CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at);
+CREATE INDEX schedule_scope_due_idx ON durable.schedule (scope_key, due_at) WHERE due_at IS NOT NULL; -- not for lookups by name
+ALTER TABLE durable.schedule ALTER scope_key SET STATISTICS 0;
 
 COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
 COMMENT ON COLUMN durable.schedule.expression IS 'A cron expression, or an ISO 8601 duration if zone is empty.';

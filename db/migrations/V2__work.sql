@@ -150,17 +150,12 @@ CREATE TABLE durable.work
     payload         bytea,
     code            text,
     headers         text[],
-    -- The key precedes the contract name so that searches by key or key prefix can use this index.
-    CONSTRAINT work_idempotency_key_key UNIQUE (scope_key, idempotency_key, contract_name)
+    CONSTRAINT work_pk PRIMARY KEY (scope_key, work_id)
 ) WITH (fillfactor = 100);
 
--- Created last because the planner prefers the newest index when costs are equal, as in an empty table. Claims must use
--- this index.
-ALTER TABLE durable.work ADD CONSTRAINT work_pk PRIMARY KEY (scope_key, work_id);
-
--- Several indexes start with scope_key. If most scopes have one row, the planner treats them as equivalent and may scan an
--- entire large scope. This override makes it assume that every scope is large.
-ALTER TABLE durable.work ALTER COLUMN scope_key SET (n_distinct = 1);
+-- The key precedes the contract name so that searches by key or key prefix can use this index. The predicate is always
+-- true. It hides the index from lookups without a key, which could otherwise use it to scan a whole scope.
+CREATE UNIQUE INDEX work_idempotency_key_key ON durable.work (scope_key, idempotency_key, contract_name) WHERE idempotency_key IS NOT NULL;
 
 COMMENT ON TABLE durable.work IS 'Enqueued jobs. The state of an unfinished job is in dispatch; success is recorded in permit.';
 COMMENT ON COLUMN durable.work.work_id IS
@@ -383,8 +378,9 @@ CREATE TABLE durable.operator_command
 );
 
 COMMENT ON TABLE durable.operator_command IS 'Commands of operators and reconcilers, deduplicated by command id.';
-CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at);
-CREATE INDEX operator_command_work_idx ON durable.operator_command (scope_key, work_id) WHERE work_id IS NOT NULL;
+CREATE INDEX operator_command_performed_at_idx ON durable.operator_command (scope_key, performed_at) WHERE performed_at IS NOT NULL;
+-- Queries by job wrap their scope condition in IS TRUE, so that they cannot scan the scope through the primary key.
+CREATE INDEX operator_command_work_idx ON durable.operator_command (work_id) WHERE work_id IS NOT NULL;
 
 COMMENT ON COLUMN durable.operator_command.affected IS 'The number of jobs that the command changed.';
 
@@ -414,6 +410,8 @@ $$
         FOREACH scope_owned IN ARRAY ARRAY ['scope', 'work', 'dispatch', 'permit', 'handoff', 'work_event', 'operator_command',
             'attempt_error', 'completion_event']
             LOOP
+                -- With statistics, the planner assumes that a scope which was small or absent at the last ANALYZE is cheap to scan.
+                EXECUTE format('ALTER TABLE durable.%I ALTER scope_key SET STATISTICS 0', scope_owned);
                 EXECUTE format('ALTER TABLE durable.%I ENABLE ROW LEVEL SECURITY', scope_owned);
                 EXECUTE format('CREATE POLICY scope_isolation ON durable.%I USING ((scope_key = ANY '
                     '((SELECT nullif(current_setting(''durable.scopes'', true), '''')::bigint[])::bigint[])) IS TRUE)',

@@ -43,7 +43,8 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        d.repeat_until, d.cancel_requested_at,
        d.ambiguous OR d.epoch_no <> (SELECT s.epoch_no FROM durable.store s) AS ambiguous, d.epoch_no, w.finished_at, w.code
 FROM durable.work w
-         LEFT JOIN durable.dispatch d ON d.scope_key = w.scope_key AND d.work_id = w.work_id;
+         -- OFFSET 0 forces one lookup per job. With stale statistics, a plain join can scan the whole scope.
+         LEFT JOIN LATERAL (SELECT * FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true;
 
 COMMENT ON VIEW durable.work_state IS
     'The state of each job: from dispatch while unfinished, then from work.final_state, where null means succeeded.';

@@ -36,6 +36,9 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                  ORDER BY c.relname);
 
 -- Reduces finished jobs to tombstones. The caller has locked their work rows.
+--
+-- This file joins each array of job ids as the table k, which forces one primary key lookup per job. PostgreSQL 16 can
+-- evaluate "scope_key = scope AND work_id = ANY (...)" by scanning the whole scope.
 CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[]) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -54,12 +57,14 @@ BEGIN
         finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at)
                                                FROM durable.work_history h
                                                WHERE h.scope_key = scope AND h.work_id = w.work_id))
-    WHERE w.scope_key = scope AND w.work_id = ANY (jobs);
-    UPDATE durable.operator_command c SET reason = 'purged' WHERE c.scope_key = scope AND c.work_id = ANY (jobs);
+    FROM (SELECT scope, unnest(jobs)) k (s, id)
+    WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+    UPDATE durable.operator_command c SET reason = 'purged' WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (jobs);
     FOREACH owned IN ARRAY durable.tables_with('work_id')
         LOOP
             CONTINUE WHEN owned IN ('work', 'dispatch', 'operator_command');
-            EXECUTE format('DELETE FROM durable.%I WHERE scope_key = $1 AND work_id = ANY ($2)', owned) USING scope, jobs;
+            EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
+                USING scope, jobs;
         END LOOP;
 END
 $$;
@@ -113,14 +118,14 @@ BEGIN
                                   FROM durable.work x
                                   WHERE x.scope_key = scope AND x.work_id = s.work_id
                                       FOR NO KEY UPDATE SKIP LOCKED) AS w);
+    -- OFFSET 0 forces one lookup per job, whatever the statistics are.
     expired := ARRAY(SELECT w.work_id
-                 FROM durable.work w
-                 WHERE w.scope_key = scope
-                   AND w.work_id = ANY (locked)
+                 FROM (SELECT scope, unnest(locked)) k (s, id), durable.work w
+                 WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
                    AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
-                   AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id)
-                   AND NOT EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = w.work_id)
-                   AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id)
+                   AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
+                   AND NOT EXISTS (SELECT FROM durable.completion_event n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
+                   AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
                    AND cutoff > (SELECT pg_catalog.max(h.recorded_at)
                                        FROM durable.work_history h
                                        WHERE h.scope_key = scope AND h.work_id = w.work_id));
@@ -138,6 +143,8 @@ CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, from_scope bigin
     RETURNS TABLE (scope bigint, last_work uuid, examined integer, removed integer, removed_commands integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
+    SET enable_sort = off
+    SET jit = off
     SET enable_seqscan = off
     SET enable_bitmapscan = off
 AS
@@ -158,24 +165,23 @@ BEGIN
                   LIMIT max_rows);
     -- Lock before looking for conflicts, because a webhook may add one concurrently.
     expired := ARRAY(SELECT w.work_id
-                     FROM durable.work w
-                     WHERE w.scope_key = scope AND w.work_id = ANY (batch) AND w.payload IS NULL AND w.finished_at < cutoff
-                         FOR NO KEY UPDATE SKIP LOCKED);
+                     FROM (SELECT scope, unnest(batch)) k (s, id), durable.work w
+                     WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL AND w.finished_at < cutoff
+                         FOR NO KEY UPDATE OF w SKIP LOCKED);
     expired := ARRAY(SELECT pg_catalog.unnest(expired)
                      EXCEPT
                      SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
-    DELETE FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = ANY (expired);
-    DELETE FROM durable.work_event e WHERE e.scope_key = scope AND e.work_id = ANY (expired);
-    DELETE FROM durable.work w WHERE w.scope_key = scope AND w.work_id = ANY (expired);
+    DELETE FROM durable.outcome o USING (SELECT scope, unnest(expired)) k (s, id) WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id;
+    DELETE FROM durable.work_event e USING (SELECT scope, unnest(expired)) k (s, id) WHERE e.scope_key = ANY (ARRAY [k.s]) AND e.work_id = k.id;
+    DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
     GET DIAGNOSTICS removed = ROW_COUNT;
     DELETE
     FROM durable.operator_command c
-    WHERE c.scope_key = scope
-      AND c.command_id = ANY (ARRAY(SELECT x.command_id
-                                    FROM durable.operator_command x
-                                    WHERE x.scope_key = scope AND x.performed_at < cutoff
-                                    ORDER BY x.performed_at
-                                    LIMIT max_rows));
+    WHERE c.ctid = ANY (ARRAY(SELECT x.ctid
+                              FROM durable.operator_command x
+                              WHERE x.scope_key = scope AND x.performed_at < cutoff
+                              ORDER BY x.performed_at
+                              LIMIT max_rows));
     GET DIAGNOSTICS removed_commands = ROW_COUNT;
     examined := pg_catalog.cardinality(batch);
     last_work := CASE
@@ -253,7 +259,7 @@ BEGIN
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
             THEN 'a conflict is not acknowledged' END;
     IF refusal IS NULL AND NOT is_erased THEN
-        DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.work_id = job;
+        DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = job;
         PERFORM durable.purge_jobs(scope, ARRAY [job]);
         UPDATE durable.work w SET fingerprint = '', provider_key = DEFAULT WHERE w.scope_key = scope AND w.work_id = job;
         INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id, actor, reason, affected)
@@ -302,8 +308,8 @@ BEGIN
                    LIMIT 1000);
     erased := cardinality(batch);
     last_work := batch[erased];
-    DELETE FROM durable.work w WHERE w.scope_key = scope AND w.work_id = ANY (batch);
-    DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.work_id = ANY (batch);
+    DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+    DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (batch);
     PERFORM durable.purge_jobs(scope, batch);
     IF erased = 0 THEN
         DELETE FROM durable.operator_command c WHERE c.scope_key = scope AND c.kind <> 'erase_scope';

@@ -18,6 +18,8 @@ CREATE TABLE durable.outcome
     CONSTRAINT outcome_kind_check CHECK (kind IN ('applied', 'rejected', 'pending'))
 );
 
+ALTER TABLE durable.outcome ALTER scope_key SET STATISTICS 0;
+
 COMMENT ON TABLE durable.outcome IS 'Outcomes from webhooks, late attempts and late reconcilers. Written under the work and dispatch locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
 COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that the outcome applies to, or 0 if that was unknown on arrival.';

@@ -305,10 +305,11 @@ BEGIN
                         reason = CASE WHEN c.suspends THEN 'reconciliation_required' ELSE d.reason END,
                         due_at = CASE WHEN c.suspends THEN c.now ELSE d.due_at END,
                         reconcile_at = CASE WHEN c.suspends THEN greatest(c.now, c.detected_at + c.lease_duration) END
-                    FROM (SELECT scope_key, work_id, c.lost_after + make_interval(secs => extract(epoch FROM due_at - c.now)) AS earliest_send
+                    FROM (SELECT (SELECT x.ctid FROM durable.dispatch x WHERE x.scope_key = inserted.scope_key AND x.work_id = inserted.work_id) AS row_id,
+                                 c.lost_after + make_interval(secs => extract(epoch FROM due_at - c.now)) AS earliest_send
                           FROM inserted
-                          WHERE contract_key = c.contract_key AND state = 'ready') i
-                    WHERE d.scope_key = i.scope_key AND d.work_id = i.work_id AND (c.suspends OR i.earliest_send <= c.detected_at)
+                          WHERE contract_key = c.contract_key AND state = 'ready' OFFSET 0) i
+                    WHERE d.ctid = i.row_id AND (c.suspends OR i.earliest_send <= c.detected_at)
                     RETURNING d.scope_key, d.work_id, d.lease_generation, coalesce(d.reason::text, d.state::text) AS code)
             INSERT INTO durable.work_event (recorded_at, scope_key, work_id, lease_generation, event, code)
             SELECT c.now, scope_key, work_id, 0, 'failover', code

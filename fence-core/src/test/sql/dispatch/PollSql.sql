@@ -17,42 +17,47 @@ select
   pg_catalog.set_config('jit', 'off', true);
 
 -- PollSql.OVERDUE
-select p.scope_key, p.work_id, p.lease_generation
-from durable.dispatch_queue as p
-where (
-  p.state = cast('leased' as durable.dispatch_state)
-  and p.epoch_no = (
-    select durable.store.epoch_no
-    from durable.store
-    where (
-      durable.store.store_id = cast(:store_id as uuid)
-      and durable.store.active_epoch = cast(:epoch as uuid)
-      and durable.store.schema_version >= 1
-      and durable.store.min_writer_version <= 1
-      and durable.store.min_reader_version <= durable.store.min_writer_version
-      and durable.store.min_writer_version <= durable.store.schema_version
+(
+  select p.scope_key, p.work_id, p.lease_generation
+  from durable.dispatch_queue as p
+  where (
+    p.state = cast('leased' as durable.dispatch_state)
+    and p.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+      where (
+        durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )
     )
+    and p.lease_expires_at <= pg_catalog.now()
   )
-  and p.lease_expires_at <= pg_catalog.now()
 )
-union all
-select p.scope_key, p.work_id, p.lease_generation
-from durable.dispatch_queue as p
-where (
-  p.state = cast('ready' as durable.dispatch_state)
-  and p.epoch_no = (
-    select durable.store.epoch_no
-    from durable.store
-    where (
-      durable.store.store_id = cast(:store_id as uuid)
-      and durable.store.active_epoch = cast(:epoch as uuid)
-      and durable.store.schema_version >= 1
-      and durable.store.min_writer_version <= 1
-      and durable.store.min_reader_version <= durable.store.min_writer_version
-      and durable.store.min_writer_version <= durable.store.schema_version
+union all (
+  select p.scope_key, p.work_id, p.lease_generation
+  from durable.dispatch_queue as p
+  where (
+    p.state = cast('ready' as durable.dispatch_state)
+    and p.epoch_no = (
+      select durable.store.epoch_no
+      from durable.store
+      where (
+        durable.store.store_id = cast(:store_id as uuid)
+        and durable.store.active_epoch = cast(:epoch as uuid)
+        and durable.store.schema_version >= 1
+        and durable.store.min_writer_version <= 1
+        and durable.store.min_reader_version <= durable.store.min_writer_version
+        and durable.store.min_writer_version <= durable.store.schema_version
+      )
     )
+    and p.expires_at <= pg_catalog.now()
   )
-  and p.expires_at <= pg_catalog.now()
+  order by p.expires_at
+  fetch next :limit rows only
 )
 fetch next :limit rows only;
 

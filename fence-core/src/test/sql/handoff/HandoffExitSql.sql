@@ -229,10 +229,12 @@ select
   ) > 0) as permit;
 
 -- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.REFUSE[1]: HandoffExitSql.READ_TIME_REFUSAL
--- HandoffExitSql.REFUSE[2]: HandoffExitSql.RESTORE
--- HandoffExitSql.REFUSE[3]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.REFUSE[4]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.REFUSE[1]: StoreSql.OVERRIDE_PLANNER
+-- HandoffExitSql.REFUSE[2]: HandoffExitSql.READ_TIME_REFUSAL
+-- HandoffExitSql.REFUSE[3]: StoreSql.RESTORE_PLANNER
+-- HandoffExitSql.REFUSE[4]: HandoffExitSql.RESTORE
+-- HandoffExitSql.REFUSE[5]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.REFUSE[6]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.RELEASE_CALLBACK
 RELEASE SAVEPOINT durable_cb;

@@ -32,17 +32,22 @@ select cast(
   count(*)
   as bigint
 ) as changed
-from unnest(cast(
-  :scope_keys
-  as bigint[]
-)) as given (scope_key)
-  join durable.operator_command
-    on (
+from
+  unnest(cast(
+    :scope_keys
+    as bigint[]
+  )) as given (scope_key),
+  lateral (
+    select 1 as one
+    from durable.operator_command
+    where (
       durable.operator_command.scope_key = given.scope_key
       and durable.operator_command.command_id > (:command_id || ':')
       and durable.operator_command.command_id < (:command_id || ';')
       and durable.operator_command.fingerprint = :fingerprint
-    );
+    )
+    offset 0 rows
+  ) as command;
 
 -- CommandSql.IS_JSON[0]: CommandSql.VALIDATE_JSON
 
@@ -52,17 +57,24 @@ select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
 -- CommandSql.PREAMBLE[0]: CommandPreambleSql.PREAMBLE
 
 -- CommandSql.PREVIOUS_COMMANDS
-select durable.operator_command.command_id, durable.operator_command.fingerprint, durable.operator_command.affected
-from durable.operator_command
-where (
-  durable.operator_command.scope_key = :scope_key
-  and durable.operator_command.command_id = any (
-    cast(
-      :target_command_id
-      as varchar[]
+select previous.command_id, previous.fingerprint, previous.affected
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select durable.operator_command.command_id, durable.operator_command.fingerprint, durable.operator_command.affected
+    from durable.operator_command
+    where (
+      durable.operator_command.scope_key = :scope_key
+      and durable.operator_command.command_id = target.command_id
     )
-  )
-);
+    fetch next 1 rows only
+  ) as previous;
 
 -- CommandSql.READ[0]: StoreSql.READ
 -- CommandSql.READ[1]: CommandSql.PREVIOUS_COMMANDS

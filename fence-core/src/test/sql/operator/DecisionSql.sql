@@ -60,25 +60,31 @@ with
         as bytea[]
       ))[1] as result,
       0 as ordinality,
-      durable.work.enqueued_at,
-      pg_catalog.clock_timestamp() as now,
-      (durable.scope.disabled_at is not null) as disabled
-    from durable.dispatch
-      join durable.work
-        on (
+      (
+        select durable.work.enqueued_at
+        from durable.work
+        where (
           durable.work.scope_key = durable.dispatch.scope_key
           and durable.work.work_id = durable.dispatch.work_id
         )
-      join durable.scope
-        on durable.scope.scope_key = durable.dispatch.scope_key
-    where (
-      durable.dispatch.scope_key = :scope_key
-      and durable.dispatch.work_id = any (
-        cast(
+      ) as enqueued_at,
+      pg_catalog.clock_timestamp() as now,
+      (durable.scope.disabled_at is not null) as disabled
+    from (
+      select distinct
+        :scope_key as target_scope,
+        pg_catalog.unnest(cast(
           :target_work_id
           as uuid[]
-        )
-      )
+        )) as target_id
+      order by target_id
+    ) as targets
+      cross join durable.dispatch
+      join durable.scope
+        on durable.scope.scope_key = :scope_key
+    where (
+      (durable.dispatch.scope_key = any (array [targets.target_scope]))
+      and durable.dispatch.work_id = targets.target_id
     )
   ),
   facts as materialized (
@@ -713,16 +719,21 @@ with
         )
       end,
       revision = (durable.dispatch.revision + 1)
-    from durable.contract
+    from
+      (
+        select distinct
+          :scope_key as target_scope,
+          pg_catalog.unnest(cast(
+            :target_work_id
+            as uuid[]
+          )) as target_id
+        order by target_id
+      ) as targets,
+      durable.contract
     where (
       durable.contract.contract_key = durable.dispatch.contract_key
-      and durable.dispatch.scope_key = :scope_key
-      and durable.dispatch.work_id = any (
-        cast(
-          :target_work_id
-          as uuid[]
-        )
-      )
+      and (durable.dispatch.scope_key = any (array [targets.target_scope]))
+      and durable.dispatch.work_id = targets.target_id
     )
     returning
       durable.dispatch.scope_key,
@@ -761,136 +772,189 @@ select kept.next
 from kept;
 
 -- DecisionSql.LOCK[0]
-select durable.work.work_id
-from durable.work
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = any (
-    cast(
-      :target_work_id
-      as uuid[]
+select job.work_id
+from
+  (
+    select distinct
+      :scope_key as target_scope,
+      pg_catalog.unnest(cast(
+        :target_work_id
+        as uuid[]
+      )) as target_id
+    order by target_id
+  ) as targets,
+  lateral (
+    select durable.work.work_id
+    from durable.work
+    where (
+      (durable.work.scope_key = any (array [targets.target_scope]))
+      and durable.work.work_id = targets.target_id
     )
-  )
-)
-order by durable.work.work_id
-for no key update;
+    for no key update
+  ) as job;
 
 -- DecisionSql.LOCK[1]
-select durable.dispatch.work_id
-from durable.dispatch
-where (
-  durable.dispatch.scope_key = :scope_key
-  and durable.dispatch.work_id = any (
-    cast(
-      :target_work_id
-      as uuid[]
+select job.work_id
+from
+  (
+    select distinct
+      :scope_key as target_scope,
+      pg_catalog.unnest(cast(
+        :target_work_id
+        as uuid[]
+      )) as target_id
+    order by target_id
+  ) as targets,
+  lateral (
+    select durable.dispatch.work_id
+    from durable.dispatch
+    where (
+      (durable.dispatch.scope_key = any (array [targets.target_scope]))
+      and durable.dispatch.work_id = targets.target_id
     )
-  )
-)
-order by durable.dispatch.work_id
-for update;
+    for update
+  ) as job;
 
 -- DecisionSql.LOCKED_WORK
 select
-  durable.work_state.work_id,
-  durable.work_state.provider_key,
-  durable.scope.scope_id,
-  durable.work_state.idempotency_key,
-  durable.work_state.purged,
-  durable.contract.name,
-  durable.contract.version,
-  durable.contract.provider_safety,
-  durable.contract.result_format,
-  durable.contract.max_attempts,
-  durable.work_state.state,
-  case
-    when durable.work_state.state = 'leased' then 'running'
-    when durable.work_state.state = 'suspended' then 'needs_attention'
-    when durable.work_state.state <> 'ready' then durable.work_state.state
-    when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
-    when (
-      durable.work_state.attempt > 0
-      or durable.work_state.due_at > pg_catalog.statement_timestamp()
-    ) then 'retrying'
-    else 'queued'
-  end as status,
-  (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
-  durable.work_state.reason,
-  case
-    when durable.work_state.state <> 'succeeded' then coalesce(
-      durable.work_state.code,
-      (
-        select durable.permit.code
-        from durable.permit
-        where (
-          durable.permit.scope_key = durable.work_state.scope_key
-          and durable.permit.work_id = durable.work_state.work_id
-          and durable.permit.code is not null
+  job.work_id,
+  job.provider_key,
+  job.scope_id,
+  job.idempotency_key,
+  job.purged,
+  job.name,
+  job.version,
+  job.provider_safety,
+  job.result_format,
+  job.max_attempts,
+  job.state,
+  job.status,
+  job.is_due,
+  job.reason,
+  job.code,
+  job.revision,
+  job.attempt,
+  job.ambiguous,
+  job.rejected,
+  job.enqueued_at,
+  job.changed_at,
+  job.due_at,
+  job.not_before,
+  job.repeat_until,
+  job.lease_expires_at,
+  job.deadline_at,
+  job.cancel_requested_at,
+  job.old_epoch,
+  job.read_at,
+  job.late_effect
+from
+  (
+    select distinct
+      :scope_key as target_scope,
+      pg_catalog.unnest(cast(
+        :target_work_id
+        as uuid[]
+      )) as target_id
+    order by target_id
+  ) as targets,
+  lateral (
+    select
+      durable.work_state.work_id,
+      durable.work_state.provider_key,
+      durable.scope.scope_id,
+      durable.work_state.idempotency_key,
+      durable.work_state.purged,
+      durable.contract.name,
+      durable.contract.version,
+      durable.contract.provider_safety,
+      durable.contract.result_format,
+      durable.contract.max_attempts,
+      durable.work_state.state,
+      case
+        when durable.work_state.state = 'leased' then 'running'
+        when durable.work_state.state = 'suspended' then 'needs_attention'
+        when durable.work_state.state <> 'ready' then durable.work_state.state
+        when durable.work_state.not_before > pg_catalog.statement_timestamp() then 'scheduled'
+        when (
+          durable.work_state.attempt > 0
+          or durable.work_state.due_at > pg_catalog.statement_timestamp()
+        ) then 'retrying'
+        else 'queued'
+      end as status,
+      (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
+      durable.work_state.reason,
+      case
+        when durable.work_state.state <> 'succeeded' then coalesce(
+          durable.work_state.code,
+          (
+            select durable.permit.code
+            from durable.permit
+            where (
+              durable.permit.scope_key = durable.work_state.scope_key
+              and durable.permit.work_id = durable.work_state.work_id
+              and durable.permit.code is not null
+            )
+            order by durable.permit.lease_generation desc
+            fetch next 1 rows only
+          )
         )
-        order by durable.permit.lease_generation desc
-        fetch next 1 rows only
-      )
-    )
-  end as code,
-  durable.work_state.revision,
-  durable.work_state.attempt,
-  durable.work_state.ambiguous,
-  durable.work_state.rejected,
-  durable.work_state.enqueued_at,
-  coalesce(
-    durable.work_state.finished_at,
-    case
-      when durable.work_state.state = 'suspended' then durable.work_state.due_at
-    end,
-    (
-      select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
-      from durable.permit
+      end as code,
+      durable.work_state.revision,
+      durable.work_state.attempt,
+      durable.work_state.ambiguous,
+      durable.work_state.rejected,
+      durable.work_state.enqueued_at,
+      coalesce(
+        durable.work_state.finished_at,
+        case
+          when durable.work_state.state = 'suspended' then durable.work_state.due_at
+        end,
+        (
+          select coalesce(durable.permit.resolved_at, durable.permit.settled_at, durable.permit.granted_at)
+          from durable.permit
+          where (
+            durable.permit.scope_key = durable.work_state.scope_key
+            and durable.permit.work_id = durable.work_state.work_id
+          )
+          order by durable.permit.lease_generation desc
+          fetch next 1 rows only
+        ),
+        durable.work_state.enqueued_at
+      ) as changed_at,
+      durable.work_state.due_at,
+      durable.work_state.not_before,
+      case
+        when durable.work_state.ambiguous then coalesce(
+          durable.work_state.repeat_until,
+          (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        )
+      end as repeat_until,
+      durable.work_state.lease_expires_at,
+      durable.work_state.deadline_at,
+      durable.work_state.cancel_requested_at,
+      ((durable.work_state.epoch_no < (
+        select durable.store.epoch_no
+        from durable.store
+      )) is true) as old_epoch,
+      pg_catalog.clock_timestamp() as read_at,
+      (((exists (select 1 as one
+      from durable.outcome
       where (
-        durable.permit.scope_key = durable.work_state.scope_key
-        and durable.permit.work_id = durable.work_state.work_id
-      )
-      order by durable.permit.lease_generation desc
-      fetch next 1 rows only
-    ),
-    durable.work_state.enqueued_at
-  ) as changed_at,
-  durable.work_state.due_at,
-  durable.work_state.not_before,
-  case
-    when durable.work_state.ambiguous then coalesce(
-      durable.work_state.repeat_until,
-      (durable.work_state.enqueued_at + make_interval(secs => (pg_catalog.date_part('epoch', durable.contract.idempotency_window) - pg_catalog.date_part('epoch', durable.contract.attempt_timeout))))
+        durable.outcome.scope_key = durable.work_state.scope_key
+        and durable.outcome.work_id = durable.work_state.work_id
+        and durable.outcome.kind = 'applied'
+      )))) is true) as late_effect
+    from durable.work_state
+      join durable.contract
+        on durable.contract.contract_key = durable.work_state.contract_key
+      join durable.scope
+        on durable.scope.scope_key = durable.work_state.scope_key
+    where (
+      durable.work_state.scope_key = targets.target_scope
+      and durable.work_state.work_id = targets.target_id
     )
-  end as repeat_until,
-  durable.work_state.lease_expires_at,
-  durable.work_state.deadline_at,
-  durable.work_state.cancel_requested_at,
-  ((durable.work_state.epoch_no < (
-    select durable.store.epoch_no
-    from durable.store
-  )) is true) as old_epoch,
-  pg_catalog.clock_timestamp() as read_at,
-  (((exists (select 1 as one
-  from durable.outcome
-  where (
-    durable.outcome.scope_key = durable.work_state.scope_key
-    and durable.outcome.work_id = durable.work_state.work_id
-    and durable.outcome.kind = 'applied'
-  )))) is true) as late_effect
-from durable.work_state
-  join durable.contract
-    on durable.contract.contract_key = durable.work_state.contract_key
-  join durable.scope
-    on durable.scope.scope_key = durable.work_state.scope_key
-where (
-  durable.work_state.scope_key = :scope_key
-  and durable.work_state.work_id = any (
-    cast(
-      :target_work_id
-      as uuid[]
-    )
-  )
-);
+    fetch next 1 rows only
+  ) as job;
 
 -- DecisionSql.READ[0]: DecisionSql.LOCKED_WORK
 
@@ -989,7 +1053,16 @@ select
       and durable.outcome.kind = 'rejected'
     )))
   )) is true)
-from durable.work
+from (
+  select distinct
+    :scope_key as target_scope,
+    pg_catalog.unnest(cast(
+      :target_work_id
+      as uuid[]
+    )) as target_id
+  order by target_id
+) as targets
+  cross join durable.work
   join durable.contract
     on durable.contract.contract_key = durable.work.contract_key
   cross join lateral (
@@ -1003,13 +1076,8 @@ from durable.work
     )
   ) as last
 where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = any (
-    cast(
-      :target_work_id
-      as uuid[]
-    )
-  )
+  (durable.work.scope_key = any (array [targets.target_scope]))
+  and durable.work.work_id = targets.target_id
 );
 
 -- DecisionSql.REVIVE[1]
@@ -1026,26 +1094,33 @@ insert into durable.work_event (
 select
   durable.work.finished_at,
   durable.work.scope_key,
-  (durable.dispatch.lease_generation - 1),
+  (
+    select (durable.dispatch.lease_generation - 1)
+    from durable.dispatch
+    where (
+      durable.work.scope_key = durable.dispatch.scope_key
+      and durable.work.work_id = durable.dispatch.work_id
+    )
+  ),
   durable.work.work_id,
   cast(durable.work.final_state as text),
   durable.work.code,
   null,
   null
-from durable.work
-  join durable.dispatch
-    on (
-      durable.dispatch.scope_key = durable.work.scope_key
-      and durable.dispatch.work_id = durable.work.work_id
-    )
+from
+  (
+    select distinct
+      :scope_key as target_scope,
+      pg_catalog.unnest(cast(
+        :target_work_id
+        as uuid[]
+      )) as target_id
+    order by target_id
+  ) as targets,
+  durable.work
 where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = any (
-    cast(
-      :target_work_id
-      as uuid[]
-    )
-  )
+  (durable.work.scope_key = any (array [targets.target_scope]))
+  and durable.work.work_id = targets.target_id
 );
 
 -- DecisionSql.REVIVE[2]
@@ -1058,12 +1133,16 @@ set
   revision = null,
   code = null,
   rejected = null
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = any (
-    cast(
+from (
+  select distinct
+    :scope_key as target_scope,
+    pg_catalog.unnest(cast(
       :target_work_id
       as uuid[]
-    )
-  )
+    )) as target_id
+  order by target_id
+) as targets
+where (
+  (durable.work.scope_key = any (array [targets.target_scope]))
+  and durable.work.work_id = targets.target_id
 );

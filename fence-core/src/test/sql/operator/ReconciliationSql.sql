@@ -40,7 +40,7 @@ set
   )))
 from
   (
-    select r.scope_key, r.work_id, r.contract_key
+    select r.contract_key
     from durable.dispatch as r
     where (
       r.scope_key = :scope_key
@@ -57,7 +57,7 @@ from
           and durable.store.min_writer_version <= durable.store.schema_version
         )
       )
-      and r.reconcile_at <= pg_catalog.clock_timestamp()
+      and ((r.reconcile_at <= pg_catalog.clock_timestamp()) is true)
     )
     for no key update skip locked
   ) as held,
@@ -65,12 +65,12 @@ from
   durable.work,
   durable.scope
 where (
-  durable.dispatch.scope_key = held.scope_key
-  and durable.dispatch.work_id = held.work_id
+  durable.dispatch.scope_key = :scope_key
+  and durable.dispatch.work_id = cast(:work_id as uuid)
   and durable.contract.contract_key = held.contract_key
-  and durable.work.scope_key = held.scope_key
-  and durable.work.work_id = held.work_id
-  and durable.scope.scope_key = held.scope_key
+  and durable.work.scope_key = :scope_key
+  and durable.work.work_id = cast(:work_id as uuid)
+  and durable.scope.scope_key = :scope_key
 )
 returning
   durable.scope.scope_id,

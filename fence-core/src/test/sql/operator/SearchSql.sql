@@ -530,7 +530,7 @@ from (
     source.id,
     row_number() over (order by source.id desc) as number
   from (
-    select given.scope_key, newest.work_id
+    select given.scope_key, keys.work_id
     from
       unnest(cast(
         :scope_keys
@@ -541,12 +541,12 @@ from (
         from durable.work
         where (
           durable.work.scope_key = given.scope_key
-          and durable.work.work_id < cast(:before as uuid)
-          and durable.work.idempotency_key = :key
+          and durable.work.idempotency_key between :key and :key
         )
-        order by durable.work.work_id desc
-        fetch next :examine rows only
-      ) as newest
+        order by durable.work.idempotency_key desc
+        fetch next 1000 rows only
+      ) as keys
+    where keys.work_id < cast(:before as uuid)
   ) as source (scope_key, id)
   order by source.id desc
   fetch next :examine rows only

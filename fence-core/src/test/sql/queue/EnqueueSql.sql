@@ -294,8 +294,10 @@ select
   end;
 
 -- EnqueueSql.JOINED.diagnose[2]: StoreSql.READ
--- EnqueueSql.JOINED.diagnose[3]: EnqueueSql.DIAGNOSE
--- EnqueueSql.JOINED.diagnose[4]
+-- EnqueueSql.JOINED.diagnose[3]: StoreSql.OVERRIDE_PLANNER
+-- EnqueueSql.JOINED.diagnose[4]: EnqueueSql.DIAGNOSE
+-- EnqueueSql.JOINED.diagnose[5]: StoreSql.RESTORE_PLANNER
+-- EnqueueSql.JOINED.diagnose[6]
 select pg_catalog.set_config(
   'durable.scopes',
   coalesce(
@@ -305,7 +307,7 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.diagnose[7]
 RELEASE SAVEPOINT durable_enqueue;
 
 -- EnqueueSql.JOINED.insertDelayed[0]: EnqueueSql.JOINED.diagnose[0]
@@ -321,7 +323,7 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.JOINED.insertDelayed[4]: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.insertDelayed[4]: EnqueueSql.JOINED.diagnose[7]
 
 -- EnqueueSql.JOINED.insertDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertDue[1]: EnqueueSql.JOINED.diagnose[1]
@@ -337,7 +339,7 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.JOINED.insertDue[5]: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.insertDue[5]: EnqueueSql.JOINED.diagnose[7]
 
 -- EnqueueSql.JOINED.insertFirstDelayed[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDelayed[1]: EnqueueSql.JOINED.diagnose[1]
@@ -354,7 +356,7 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.JOINED.insertFirstDelayed[6]: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.insertFirstDelayed[6]: EnqueueSql.JOINED.diagnose[7]
 
 -- EnqueueSql.JOINED.insertFirstDue[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertFirstDue[1]: EnqueueSql.JOINED.diagnose[1]
@@ -372,7 +374,7 @@ select pg_catalog.set_config(
   true
 );
 
--- EnqueueSql.JOINED.insertFirstDue[7]: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.insertFirstDue[7]: EnqueueSql.JOINED.diagnose[7]
 
 -- EnqueueSql.JOINED.insertSingle[0]: EnqueueSql.JOINED.diagnose[0]
 -- EnqueueSql.JOINED.insertSingle[1]
@@ -428,7 +430,7 @@ select
     true
   );
 
--- EnqueueSql.JOINED.insertSingle[4]: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.JOINED.insertSingle[4]: EnqueueSql.JOINED.diagnose[7]
 
 -- EnqueueSql.JOINED.preamble: EnqueueSql.JOINED.diagnose[1]
 -- EnqueueSql.OWN.diagnose[0]
@@ -544,7 +546,7 @@ select case
 end;
 
 -- EnqueueSql.OWN.preamble: EnqueueSql.OWN.diagnose[0]
--- EnqueueSql.SAVEPOINT.release: EnqueueSql.JOINED.diagnose[5]
+-- EnqueueSql.SAVEPOINT.release: EnqueueSql.JOINED.diagnose[7]
 -- EnqueueSql.SAVEPOINT.rollback
 ROLLBACK TO SAVEPOINT durable_enqueue;
 

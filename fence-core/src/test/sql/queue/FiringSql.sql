@@ -100,9 +100,11 @@ where (
 );
 
 -- FiringSql.LOCK[0]
-select case
-  when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
-end;
+select
+  case
+    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+  end,
+  pg_catalog.set_config('enable_sort', 'off', true);
 
 -- FiringSql.LOCK[1]: FiringSql.DUE
 
@@ -166,12 +168,14 @@ where (
 select durable.mark_repeated_run(
   :scope_key,
   cast(:work_id as uuid),
-  (pg_catalog.to_timestamp(cast(:planned_at as double precision)) - durable.schedule.clock_offset)
-)
-from durable.schedule
-where (
-  durable.schedule.scope_key = :scope_key
-  and durable.schedule.name = :name
+  (
+    select (pg_catalog.to_timestamp(cast(:planned_at as double precision)) - durable.schedule.clock_offset)
+    from durable.schedule
+    where (
+      durable.schedule.scope_key = :scope_key
+      and durable.schedule.name = :name
+    )
+  )
 );
 
 -- FiringSql.RECORD_RUN[1]

@@ -9,16 +9,16 @@ select
     true
   ),
   pg_catalog.set_config(
+    'durable.scopes',
+    '{' || :scope_key || '}',
+    true
+  ),
+  pg_catalog.set_config(
     'durable.callers_seqscan',
     pg_catalog.current_setting('enable_seqscan'),
     true
   ),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config(
-    'durable.scopes',
-    '{' || :scope_key || '}',
-    true
-  );
+  pg_catalog.set_config('enable_seqscan', 'off', true);
 
 -- LookupSql.BY_KEY[1]: LookupSql.FIND
 -- LookupSql.BY_KEY[2]
@@ -38,7 +38,7 @@ select
       ''
     ),
     true
-  );
+  ) as seqscan;
 
 -- LookupSql.FIND
 select

@@ -168,7 +168,9 @@ final class PollSql {
                     .from(P)
                     .where(P.STATE.eq(inline(DispatchState.ready)))
                     .and(inActiveEpoch)
-                    .and(P.EXPIRES_AT.le(NOW)))
+                    .and(P.EXPIRES_AT.le(NOW))
+                    .orderBy(P.EXPIRES_AT) // selects the index of expiring jobs
+                    .limit(LIMIT))
             .limit(LIMIT));
   }
 

@@ -159,7 +159,9 @@ final class HandoffExitSql {
   private static final Statement READ_TIME_REFUSAL =
       Statement.ofRows(select(TIME_REFUSAL).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY));
   private static final Script REFUSE =
-      Script.of(BACK_TO_CALLBACK, READ_TIME_REFUSAL, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
+      Script.of(BACK_TO_CALLBACK)
+          .then(byIndex(READ_TIME_REFUSAL))
+          .then(Script.of(RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION));
 
   private static final Field<Boolean> SCHEMA_MISSING =
       field(
@@ -189,6 +191,10 @@ final class HandoffExitSql {
       Statement.ofRows(select(WORK_IS_VISIBLE, DISPATCH_IS_VISIBLE, PERMIT_IS_VISIBLE));
 
   private HandoffExitSql() {}
+
+  private static Script byIndex(Statement query) {
+    return Script.of(StoreSql.OVERRIDE_PLANNER, query, StoreSql.RESTORE_PLANNER);
+  }
 
   private static Field<Boolean> rowExists(Table<?> table, Condition key, String name) {
     return field(field(selectCount().from(table).where(key)).gt(inline(0))).as(name);
@@ -243,7 +249,7 @@ final class HandoffExitSql {
   /** Rolls back the callback and returns the reason: an expired lease or a passed deadline. */
   static Problem refuse(SqlSession session, Binds binds, TransactionOwner owner)
       throws SQLException {
-    Script script = owner.needsSavepoints() ? REFUSE : Script.of(READ_TIME_REFUSAL);
+    Script script = owner.needsSavepoints() ? REFUSE : byIndex(READ_TIME_REFUSAL);
     Rows rows = send(session, script, binds).of(READ_TIME_REFUSAL);
     return rows.isEmpty()
         ? Problem.LEASE_EXPIRED
@@ -282,10 +288,9 @@ final class HandoffExitSql {
   }
 
   /** Returns whether a row that could not be locked is visible. */
-  static boolean isVisible(SqlSession session, RowRefusal refusal, Claim claim)
-      throws SQLException {
-    Row visibility =
-        send(session, Script.of(READ_VISIBILITY), HandoffRowsSql.keys(claim))
+  static boolean isVisible(SqlSession session, RowRefusal absent, Claim claim) throws SQLException {
+    Row seen =
+        send(session, byIndex(READ_VISIBILITY), HandoffRowsSql.keys(claim))
             .of(READ_VISIBILITY)
             .single();
     return visibility.get(

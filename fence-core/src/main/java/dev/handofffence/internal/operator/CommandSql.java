@@ -5,14 +5,15 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
-import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
@@ -91,15 +92,7 @@ final class CommandSql {
   static final Script LOCK_SCOPE =
       Script.of(Statement.of(select(SessionSettings.lockShared(CommandPreambleSql.SCOPE_KEY))));
 
-  static final Statement PREVIOUS_COMMANDS =
-      Statement.ofRows(
-          select(
-                  OPERATOR_COMMAND.COMMAND_ID,
-                  OPERATOR_COMMAND.FINGERPRINT,
-                  OPERATOR_COMMAND.AFFECTED)
-              .from(OPERATOR_COMMAND)
-              .where(OPERATOR_COMMAND.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
-              .and(OPERATOR_COMMAND.COMMAND_ID.eq(any(COMMAND_IDS.parameter()))));
+  static final Statement PREVIOUS_COMMANDS = previousCommands();
 
   static final Statement SCOPE_STATE =
       Statement.ofRows(
@@ -139,12 +132,17 @@ final class CommandSql {
   static final Statement COUNT_CHANGED =
       Statement.ofRows(
           select(CHANGED)
-              .from(SearchSql.GIVEN_SCOPES)
-              .join(OPERATOR_COMMAND)
-              .on(OPERATOR_COMMAND.SCOPE_KEY.eq(SearchSql.GIVEN))
-              .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
-              .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
-              .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT)));
+              .from(
+                  SearchSql.GIVEN_SCOPES,
+                  lateral(
+                      selectOne()
+                          .from(OPERATOR_COMMAND)
+                          .where(OPERATOR_COMMAND.SCOPE_KEY.eq(SearchSql.GIVEN))
+                          .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
+                          .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
+                          .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))
+                          .offset(inline(0)) // forces one range scan per scope
+                          .asTable("command"))));
 
   /**
    * Counts the jobs that a command has changed. Stored IDs have the form {@code commandId:workId};
@@ -176,4 +174,15 @@ final class CommandSql {
   }
 
   private CommandSql() {}
+
+  private static Statement previousCommands() {
+    Table<?> previous =
+        select(OPERATOR_COMMAND.COMMAND_ID, OPERATOR_COMMAND.FINGERPRINT, OPERATOR_COMMAND.AFFECTED)
+            .from(OPERATOR_COMMAND)
+            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .and(OPERATOR_COMMAND.COMMAND_ID.eq(COMMAND_IDS.field()))
+            .limit(inline(1)) // forces one lookup per command
+            .asTable("previous");
+    return Statement.ofRows(select(previous.fields()).from(TARGETS.table(), lateral(previous)));
+  }
 }

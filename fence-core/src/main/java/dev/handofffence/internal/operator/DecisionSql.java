@@ -8,8 +8,8 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.isScope;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
-import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -48,6 +48,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
 import org.jooq.Record1;
+import org.jooq.Select;
 import org.jooq.SelectForUpdateStep;
 import org.jooq.Table;
 import org.jooq.TableField;
@@ -62,7 +63,21 @@ final class DecisionSql {
 
   static final Param<byte[][]> RESULT_ARRAY = param("result", SQLDataType.BLOB.array());
 
-  private static final Param<UUID[]> IDS = CommandSql.WORK_IDS.parameter();
+  private static final Field<UUID> UNNESTED_ID =
+      SessionSettings.function("unnest", SQLDataType.UUID, CommandSql.WORK_IDS.parameter())
+          .as("target_id");
+  private static final Field<Long> BOUND_SCOPE = CommandPreambleSql.SCOPE_KEY.as("target_scope");
+
+  /**
+   * The keys of the jobs, in ID order. Statements join them because PostgreSQL 16 can evaluate
+   * {@code work_id = ANY (...)} by scanning the whole scope.
+   */
+  private static final Table<?> TARGETS =
+      DSL.selectDistinct(BOUND_SCOPE, UNNESTED_ID).orderBy(UNNESTED_ID).asTable("targets");
+
+  private static final Field<Long> TARGET_SCOPE = column(TARGETS, BOUND_SCOPE);
+  private static final Field<UUID> TARGET_ID = column(TARGETS, UNNESTED_ID);
+
   static final Param<String> DECISION = param("decision", SQLDataType.CLOB);
   static final Param<String> CODE = param("code", SQLDataType.CLOB);
 
@@ -79,6 +94,10 @@ final class DecisionSql {
   static final Field<byte[]> RESULT = field("({0})[1]", SQLDataType.BLOB, RESULT_ARRAY);
 
   private static final Field<Instant> NOW = SessionSettings.clock();
+
+  /** Used in subqueries, because a join can scan the whole scope if statistics are stale. */
+  private static final Condition IS_SAME_JOB =
+      WORK.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY).and(WORK.WORK_ID.eq(DISPATCH.WORK_ID));
 
   private static final Field<Boolean> HAS_OLD_EPOCH =
       isTrue("old_epoch", WORK_STATE.EPOCH_NO.lt(CommandPreambleSql.ACTIVE_EPOCH));
@@ -98,16 +117,18 @@ final class DecisionSql {
   /** Locks the work rows and then the dispatch rows, each in ID order. */
   static final Script LOCK =
       Script.of(
-          Statement.of(ordered(WORK.WORK_ID, WORK.SCOPE_KEY).forNoKeyUpdate()),
-          Statement.of(ordered(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY).forUpdate()));
+          Statement.of(forEachTarget(lookup(WORK.WORK_ID, WORK.SCOPE_KEY).forNoKeyUpdate())),
+          Statement.of(forEachTarget(lookup(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY).forUpdate())));
 
   static final Statement LOCKED_WORK =
       Statement.ofRows(
-          WorkViewSql.ofAnyScope(
-              isTarget(WORK_STATE.WORK_ID, WORK_STATE.SCOPE_KEY),
-              HAS_OLD_EPOCH,
-              READ_AT,
-              HAS_LATE_EFFECT));
+          forEachTarget(
+              WorkViewSql.ofAnyScope(
+                      WORK_STATE.SCOPE_KEY.eq(TARGET_SCOPE).and(WORK_STATE.WORK_ID.eq(TARGET_ID)),
+                      HAS_OLD_EPOCH,
+                      READ_AT,
+                      HAS_LATE_EFFECT)
+                  .limit(inline(1))));
 
   static final Script READ = Script.of(LOCKED_WORK);
 
@@ -133,9 +154,14 @@ final class DecisionSql {
         WorkViewSql.view(row), row.get(HAS_OLD_EPOCH), row.get(READ_AT), row.get(HAS_LATE_EFFECT));
   }
 
-  private static <R extends Record> SelectForUpdateStep<Record1<UUID>> ordered(
+  private static <R extends Record> SelectForUpdateStep<Record1<UUID>> lookup(
       TableField<R, UUID> id, TableField<R, Long> scopeKey) {
-    return select(id).from(id.getTable()).where(isTarget(id, scopeKey)).orderBy(id);
+    return select(id).from(id.getTable()).where(isTarget(id, scopeKey));
+  }
+
+  private static Select<Record> forEachTarget(Select<?> query) {
+    Table<?> job = query.asTable("job");
+    return select(job.fields()).from(TARGETS, lateral(job));
   }
 
   private static Statement revive() {
@@ -188,7 +214,8 @@ final class DecisionSql {
                         inline(SuspendReason.ambiguous_outcome),
                         CONTRACT.NOTIFY_ON_COMPLETION,
                         field(FinalStateSql.MAY_HIDE_EFFECT))
-                    .from(WORK)
+                    .from(TARGETS)
+                    .crossJoin(WORK)
                     .join(CONTRACT)
                     .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
                     .crossJoin(lateral(last))
@@ -202,16 +229,16 @@ final class DecisionSql {
             select(
                     WORK.FINISHED_AT,
                     WORK.SCOPE_KEY,
-                    DISPATCH.LEASE_GENERATION.minus(inline(1)),
+                    field(
+                        select(DISPATCH.LEASE_GENERATION.minus(inline(1)))
+                            .from(DISPATCH)
+                            .where(IS_SAME_JOB)),
                     WORK.WORK_ID,
                     WORK.FINAL_STATE.cast(SQLDataType.CLOB),
                     WORK.CODE,
                     HistorySql.NONE,
                     HistorySql.NONE)
-                .from(WORK)
-                .join(DISPATCH)
-                .on(DISPATCH.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-                .and(DISPATCH.WORK_ID.eq(WORK.WORK_ID))
+                .from(TARGETS, WORK)
                 .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY))));
   }
 
@@ -225,6 +252,7 @@ final class DecisionSql {
             .set(WORK.REVISION, inline(null, WORK.REVISION))
             .set(WORK.CODE, inline(null, WORK.CODE))
             .set(WORK.REJECTED, inline(null, WORK.REJECTED))
+            .from(TARGETS)
             .where(isTarget(WORK.WORK_ID, WORK.SCOPE_KEY)));
   }
 
@@ -262,15 +290,14 @@ final class DecisionSql {
                     Times.plusSeconds(NOW, TIMEOUT_SECONDS).as(TransitionSql.PENDING_UNTIL),
                     RESULT.as(TransitionSql.RESULT),
                     inline(0L).as(TransitionSql.ORDINALITY),
-                    WORK.ENQUEUED_AT,
+                    field(select(WORK.ENQUEUED_AT).from(WORK).where(IS_SAME_JOB))
+                        .as(WORK.ENQUEUED_AT),
                     NOW.as(TransitionSql.NOW),
                     field(SCOPE.DISABLED_AT.isNotNull()).as(TransitionSql.DISABLED))
-                .from(DISPATCH)
-                .join(WORK)
-                .on(WORK.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
-                .and(WORK.WORK_ID.eq(DISPATCH.WORK_ID))
+                .from(TARGETS)
+                .crossJoin(DISPATCH)
                 .join(SCOPE)
-                .on(SCOPE.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
+                .on(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
                 .where(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY)));
   }
 
@@ -321,7 +348,7 @@ final class DecisionSql {
                             waits,
                             coalesce(DISPATCH.RECONCILE_AT, ReconciliationSql.FIRST_RECONCILE_AT)))
                     .set(DISPATCH.REVISION, DISPATCH.REVISION.plus(inline(1)))
-                    .from(CONTRACT)
+                    .from(TARGETS, CONTRACT)
                     .where(CONTRACT.CONTRACT_KEY.eq(DISPATCH.CONTRACT_KEY))
                     .and(isTarget(DISPATCH.WORK_ID, DISPATCH.SCOPE_KEY))
                     .returning(
@@ -340,7 +367,7 @@ final class DecisionSql {
   }
 
   private static Condition isTarget(Field<UUID> id, Field<Long> scopeKey) {
-    return scopeKey.eq(CommandPreambleSql.SCOPE_KEY).and(id.eq(any(IDS)));
+    return isScope(scopeKey, TARGET_SCOPE).and(id.eq(TARGET_ID));
   }
 
   private static Field<Boolean> isTrue(String name, Condition condition) {

@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.withRecursive;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -174,13 +175,13 @@ final class ReconciliationSql {
 
   private static Statement claim() {
     Dispatch row = DISPATCH.as("r");
-    Table<?> locked =
-        select(row.SCOPE_KEY, row.WORK_ID, row.CONTRACT_KEY)
+    Table<?> held =
+        select(row.CONTRACT_KEY)
             .from(row)
             .where(row.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
             .and(row.WORK_ID.eq(CommandPreambleSql.WORK_ID))
             .and(row.EPOCH_NO.eq(StoreSql.epochNo()))
-            .and(row.RECONCILE_AT.le(NOW))
+            .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("held");
@@ -190,13 +191,13 @@ final class ReconciliationSql {
                 DISPATCH.RECONCILE_COUNT,
                 least(DISPATCH.RECONCILE_COUNT, inline((short) 1000)).plus(inline((short) 1)))
             .set(DISPATCH.RECONCILE_AT, nextReconcileAt())
-            .from(locked, CONTRACT, WORK, SCOPE)
-            .where(DISPATCH.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
-            .and(DISPATCH.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
-            .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
-            .and(WORK.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
-            .and(WORK.WORK_ID.eq(column(locked, DISPATCH.WORK_ID)))
-            .and(SCOPE.SCOPE_KEY.eq(column(locked, DISPATCH.SCOPE_KEY)))
+            .from(held, CONTRACT, WORK, SCOPE)
+            .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .and(DISPATCH.WORK_ID.eq(CommandPreambleSql.WORK_ID))
+            .and(CONTRACT.CONTRACT_KEY.eq(column(held, DISPATCH.CONTRACT_KEY)))
+            .and(WORK.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
+            .and(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))
+            .and(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
             .returning(
                 SCOPE.SCOPE_ID,
                 CONTRACT.NAME,

@@ -120,7 +120,7 @@ final class SearchSql {
 
   private static final Map<Source, Statement> QUERIES =
       Map.ofEntries(
-          Map.entry(Source.BY_KEY, query(jobs(WORK.IDEMPOTENCY_KEY.eq(KEY)))),
+          Map.entry(Source.BY_KEY, query(byKeyRange(KEY, KEY))),
           Map.entry(
               Source.BY_ID,
               query(jobs(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID)).union(byProviderKey()))),
@@ -222,11 +222,16 @@ final class SearchSql {
     Field<String> end =
         KEY_PREFIX.concat(
             field("pg_catalog.chr({0})", SQLDataType.VARCHAR, inline(Character.MAX_CODE_POINT)));
+    return byKeyRange(KEY_PREFIX, end);
+  }
+
+  /** The order forces the key index, also for a single key. */
+  private static Select<Record2<Long, UUID>> byKeyRange(Field<String> first, Field<String> last) {
     Table<?> keys =
         select(WORK.WORK_ID)
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(GIVEN))
-            .and(WORK.IDEMPOTENCY_KEY.between(KEY_PREFIX, end))
+            .and(WORK.IDEMPOTENCY_KEY.between(first, last))
             .orderBy(WORK.IDEMPOTENCY_KEY.desc())
             .limit(inline(MAX_PREFIX_MATCHES))
             .asTable("keys");

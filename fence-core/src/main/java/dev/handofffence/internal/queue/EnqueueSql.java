@@ -149,7 +149,10 @@ final class EnqueueSql {
     insertDelayed = script(InsertJobsSql.BATCH);
     insertFirstDue = script(INSERT_SCOPES, INSERT_CONTRACTS, InsertJobsSql.BATCH, WAKE);
     insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, InsertJobsSql.BATCH);
-    diagnose = script(StoreSql.READ, DIAGNOSE);
+    diagnose =
+        joined
+            ? script(StoreSql.READ, StoreSql.OVERRIDE_PLANNER, DIAGNOSE, StoreSql.RESTORE_PLANNER)
+            : script(StoreSql.READ, DIAGNOSE);
   }
 
   /**
@@ -241,7 +244,7 @@ final class EnqueueSql {
         : body;
   }
 
-  /** Planner and commit settings are changed only in the library's own transactions. */
+  /** Commit settings are changed only in the library's own transactions. */
   private static List<Field<?>> ownSettings(Field<?>... settings) {
     List<Field<?>> all = new ArrayList<>(StoreSql.plansByKeys());
     all.add(StoreSql.flushesCommit(true));

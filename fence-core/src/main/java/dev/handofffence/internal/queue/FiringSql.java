@@ -28,6 +28,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.internal.schedule.FiringPlan;
 import dev.handofffence.internal.schedule.PlannedRun;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -110,19 +111,21 @@ final class FiringSql {
               .skipLocked());
   private static final Statement LAST_JOB =
       Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
-  private static final Script LOCK = Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME)), DUE);
+  private static final Script LOCK =
+      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, IndexScans.NO_SORT)), DUE);
 
   private static final Script RECORD_RUN =
       Script.of(
           Statement.of(
               select(
-                      StoreSql.call(
-                          "mark_repeated_run",
-                          SCOPE_KEY,
-                          WORK_ID,
-                          inDatabaseTime(since1970(PLANNED_AT))))
-                  .from(SCHEDULE)
-                  .where(IS_TARGET)),
+                  StoreSql.call(
+                      "mark_repeated_run",
+                      SCOPE_KEY,
+                      WORK_ID,
+                      field(
+                          select(inDatabaseTime(since1970(PLANNED_AT)))
+                              .from(SCHEDULE)
+                              .where(IS_TARGET))))),
           Statement.of(
               update(SCHEDULE)
                   .set(SCHEDULE.LAST_WORK_ID, WORK_ID)

@@ -57,11 +57,13 @@ final class ScopeWriteSql {
                       .select(StoreSql.plansByKeys())))
           .then(LOCK);
 
-  private static final Script ENTER = Script.of(SAVEPOINT.set(), READ_SCOPES).then(LOCK);
+  private static final Script ENTER =
+      Script.of(SAVEPOINT.set(), READ_SCOPES, StoreSql.OVERRIDE_PLANNER).then(LOCK);
 
   private static final Script LEAVE =
       Script.of(
           Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, CALLERS_SCOPES))),
+          StoreSql.RESTORE_PLANNER,
           SAVEPOINT.release());
 
   /** Recognizes a handoff by its locking read of a permit. */
@@ -88,7 +90,7 @@ final class ScopeWriteSql {
     return send(transaction, ENTER, new Binds().set(SCOPE_KEY, scopeKey));
   }
 
-  /** Keeps the writes and locks, and restores the caller's row-level security setting. */
+  /** Keeps the writes and locks, and restores the caller's settings. */
   static void leave(Connection transaction, Results entered) throws SQLException {
     send(
         transaction,

@@ -27,5 +27,8 @@ public final class IndexScans {
   /** Can be part of the last affected statement, which is planned before it is executed. */
   public static final Field<String> RESTORE = setLocally(SETTING, ownSetting(SAVED)).as("seqscan");
 
+  /** Selects the index that provides the ORDER BY. Only for the library's own transactions. */
+  public static final Field<String> NO_SORT = setLocally("enable_sort", inline("off"));
+
   private IndexScans() {}
 }

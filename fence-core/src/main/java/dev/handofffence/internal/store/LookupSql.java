@@ -15,6 +15,7 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -37,11 +38,6 @@ public final class LookupSql {
 
   /** Holds the caller's scope setting during the lookup. */
   private static final String CALLERS_SCOPES = "durable.callers_scopes";
-
-  /** Holds the caller's {@code enable_seqscan} during the lookup. */
-  private static final String CALLERS_SEQSCAN = "durable.callers_seqscan";
-
-  private static final String SEQSCAN = "enable_seqscan";
 
   private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
@@ -97,18 +93,16 @@ public final class LookupSql {
       Script.of(
           Statement.of(
               select(
-                  SessionSettings.setLocally(
-                      CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
-                  SessionSettings.setLocally(CALLERS_SEQSCAN, SessionSettings.setting(SEQSCAN)),
-                  SessionSettings.setLocally(SEQSCAN, inline("off")),
-                  StoreSql.setScope(SCOPE_KEY))),
+                      SessionSettings.setLocally(
+                          CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
+                      StoreSql.setScope(SCOPE_KEY))
+                  .select(IndexScans.FORCE)),
           FIND,
           Statement.of(
               select(
                   SessionSettings.setLocally(
                       StoreSql.SCOPES, SessionSettings.ownSetting(CALLERS_SCOPES)),
-                  SessionSettings.setLocally(
-                      SEQSCAN, SessionSettings.ownSetting(CALLERS_SEQSCAN)))));
+                  IndexScans.RESTORE)));
 
   private LookupSql() {}
 

@@ -16,6 +16,7 @@ import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -87,6 +88,28 @@ public final class StoreSql {
   public static final Statement SET_READ_COMMITTED =
       Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
 
+  private static final List<Map.Entry<String, String>> PLANNER =
+      List.of(
+          Map.entry("plan_cache_mode", "force_generic_plan"),
+          Map.entry("enable_seqscan", "off"),
+          Map.entry("enable_bitmapscan", "off"),
+          Map.entry("enable_hashjoin", "off"),
+          Map.entry("enable_mergejoin", "off"),
+          Map.entry("enable_material", "off"),
+          Map.entry("enable_memoize", "off"),
+          // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
+          Map.entry("max_parallel_workers_per_gather", "0"),
+          Map.entry("jit", "off"));
+
+  /**
+   * Applies {@link #plansByKeys} in an application's transaction, until {@link #RESTORE_PLANNER}.
+   */
+  public static final Statement OVERRIDE_PLANNER =
+      Statement.of(select(copyPlanner("", "durable.callers_")).select(plansByKeys()));
+
+  public static final Statement RESTORE_PLANNER =
+      Statement.of(select(copyPlanner("durable.callers_", "")));
+
   private StoreSql() {}
 
   /**
@@ -135,17 +158,17 @@ public final class StoreSql {
    * statistics of a queue table are usually stale.
    */
   public static List<Field<String>> plansByKeys() {
-    return List.of(
-        set("plan_cache_mode", "force_generic_plan"),
-        set("enable_seqscan", "off"),
-        set("enable_bitmapscan", "off"),
-        set("enable_hashjoin", "off"),
-        set("enable_mergejoin", "off"),
-        set("enable_material", "off"),
-        set("enable_memoize", "off"),
-        // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
-        set("max_parallel_workers_per_gather", "0"),
-        set("jit", "off"));
+    return PLANNER.stream().map(each -> set(each.getKey(), each.getValue())).toList();
+  }
+
+  private static List<Field<String>> copyPlanner(String fromPrefix, String toPrefix) {
+    return PLANNER.stream()
+        .map(Map.Entry::getKey)
+        .map(
+            name ->
+                SessionSettings.setLocally(
+                    toPrefix + name, SessionSettings.setting(fromPrefix + name)))
+        .toList();
   }
 
   /**

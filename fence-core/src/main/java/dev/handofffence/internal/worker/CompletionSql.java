@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.DUE_COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.IndexScans.NO_SORT;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -87,8 +88,6 @@ final class CompletionSql {
   static final Field<Boolean> IS_LATEST = named("is_latest", SQLDataType.BOOLEAN);
 
   private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
-  private static final Field<String> NO_SORT =
-      SessionSettings.setLocally("enable_sort", inline("off"));
 
   /** The commit is asynchronous, since losing it only makes a call due earlier. */
   private static final Script ENTER =

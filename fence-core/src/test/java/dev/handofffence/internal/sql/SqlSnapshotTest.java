@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -37,6 +38,20 @@ class SqlSnapshotTest {
 
     assertThat(files(SNAPSHOTS, ".sql")).as(HINT).isNotEmpty().hasSameElementsAs(rendered.keySet());
     rendered.forEach((file, sql) -> assertThat(file).as(HINT).hasContent(sql));
+  }
+
+  /** Returns the name of every statement in the snapshots, by its text. */
+  static Map<String, String> namesByText() throws Exception {
+    SqlSnapshotTest snapshots = new SqlSnapshotTest();
+    snapshots.renderAll();
+    Map<String, String> result = new TreeMap<>();
+    snapshots.names.forEach(
+        (value, name) -> {
+          if (value instanceof Statement statement) {
+            result.merge(statement.text().strip(), name, BinaryOperator.minBy(String::compareTo));
+          }
+        });
+    return result;
   }
 
   private Map<Path, String> renderAll() throws Exception {

@@ -1,0 +1,163 @@
+package dev.handofffence.internal.sql;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.util.PSQLWarning;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+
+/** Records the plans that the server actually executes, which auto_explain sends as warnings. */
+final class PlanRecorder implements AutoCloseable {
+
+  private static final int BUFFERS_PER_LOOKUP = 8;
+  private static final Pattern QUERY = Pattern.compile("(?s)Query Text: (.*?)\n[^\n]*  \\(cost=");
+  private static final Pattern SCAN =
+      Pattern.compile(
+          "(?:Seq|Index|Only|Heap|Tid) Scan[^\n]* on (?!pg_)[^\n]* loops=(\\d+)\\)(?:\n(?!.*\\(cost=).*)*?\n *Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
+
+  private final Map<String, String> namesByText;
+  private final Map<String, Plan> worst = new ConcurrentHashMap<>();
+  private final List<HikariDataSource> pools = new ArrayList<>();
+
+  /**
+   * An executed plan.
+   *
+   * @param buffers the most buffers that one of its table or index scans read, less one index
+   *     lookup for each repetition of that scan
+   */
+  record Plan(long buffers, String text) {
+    static final Plan NONE = new Plan(0, "");
+
+    static Plan of(String text) {
+      return new Plan(
+          SCAN.matcher(text)
+              .results()
+              .mapToLong(
+                  scan ->
+                      number(scan, 2)
+                          + number(scan, 3)
+                          - BUFFERS_PER_LOOKUP * (number(scan, 1) - 1))
+              .max()
+              .orElse(0),
+          text);
+    }
+
+    private static long number(MatchResult match, int group) {
+      return Long.parseLong(Objects.requireNonNullElse(match.group(group), "0"));
+    }
+
+    Plan max(Plan other) {
+      return other.buffers > buffers ? other : this;
+    }
+  }
+
+  PlanRecorder(Map<String, String> namesByText) {
+    this.namesByText = namesByText;
+  }
+
+  /** Returns a pool of recorded connections that act as a role and prepare every statement. */
+  DataSource pool(DataSource superuser, String role, String planCacheMode) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setMinimumIdle(0);
+    pool.setConnectionInitSql(
+        """
+     LOAD 'auto_explain'; SET auto_explain.log_min_duration = 0; SET auto_explain.log_level = warning;
+     SET auto_explain.log_analyze = on; SET auto_explain.log_buffers = on; SET auto_explain.log_timing = off;
+     SET auto_explain.log_nested_statements = on; SET auto_explain.log_parameter_max_length = 0;
+     SET log_min_messages = error; SET plan_cache_mode = %s; SET SESSION AUTHORIZATION %s
+     """
+            .formatted(planCacheMode, role));
+    pool.setDataSource(
+        new DelegatingDataSource(superuser) {
+          @Override
+          public Connection getConnection() throws SQLException {
+            Connection connection = super.getConnection();
+            connection.unwrap(PGConnection.class).setPrepareThreshold(1);
+            return new Session().record(Connection.class, connection);
+          }
+        });
+    pools.add(pool);
+    return pool;
+  }
+
+  /**
+   * Returns the worst plan of each statement since the last call, including its functions' plans.
+   */
+  Map<String, Plan> drain() {
+    Map<String, Plan> plans = new TreeMap<>(worst);
+    worst.clear();
+    return plans;
+  }
+
+  boolean hasRecorded(String name) {
+    return worst.containsKey(name);
+  }
+
+  private final class Session {
+    /** The plans of a function arrive before that of the calling statement. */
+    private Plan pending = Plan.NONE;
+
+    <T> T record(Class<T> type, Object target) {
+      return type.cast(
+          Proxy.newProxyInstance(
+              type.getClassLoader(),
+              new Class<?>[] {type},
+              (proxy, method, arguments) -> call(target, method, arguments)));
+    }
+
+    private Object call(Object target, Method method, Object[] arguments) throws Throwable {
+      try {
+        Object result = method.invoke(target, arguments);
+        return result instanceof java.sql.Statement && target instanceof Connection
+            ? record(method.getReturnType(), result)
+            : result;
+      } catch (InvocationTargetException e) {
+        throw e.getCause();
+      } finally {
+        if (target instanceof java.sql.Statement statement
+            && method.getName().startsWith("execute")) {
+          read(statement.getWarnings());
+        } else if (target instanceof Connection connection && !connection.isClosed()) {
+          read(connection.getWarnings()); // the last plan of a transaction arrives with its commit
+          connection.clearWarnings();
+        }
+      }
+    }
+
+    private void read(@Nullable SQLWarning first) {
+      for (SQLWarning warning = first; warning != null; warning = warning.getNextWarning()) {
+        String plan = String.valueOf(warning.getMessage());
+        Matcher query = QUERY.matcher(plan);
+        if (query.find() && warning instanceof PSQLWarning server) {
+          pending = pending.max(Plan.of(plan));
+          if (server.getServerErrorMessage().getWhere() == null) {
+            String text = query.group(1).strip().replaceAll("\\$\\d+", "?");
+            worst.merge(namesByText.getOrDefault(text, text), pending, Plan::max);
+            pending = Plan.NONE;
+          }
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    pools.forEach(HikariDataSource::close);
+  }
+}

@@ -1,0 +1,458 @@
+package dev.handofffence.internal.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
+import dev.handofffence.Work;
+import dev.handofffence.WorkCompletionHandler;
+import dev.handofffence.WorkContext;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.store.WorkStore;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** Uses every feature through the public API, on a few jobs. Can run repeatedly on one store. */
+final class PlanWorkload {
+
+  static final String SCOPE = "default";
+  static final WorkContract<String, String> BACKLOG =
+      WorkContract.of("backlog", String.class, String.class, ProviderSafety.IDEMPOTENT);
+  static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+          .retryPolicy(Store.LONG_BACKOFF)
+          .notifyOnCompletion()
+          .provider(
+              Provider.named("bank")
+                  .limit(Limit.concurrency(100).andRate(10_000, Duration.ofSeconds(1)))
+                  .circuitBreaker(100, Duration.ofMinutes(1)));
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final AuditInfo AUDIT = AuditInfo.reason("test");
+  private static final WorkExit<String> PAID = WorkExit.succeeded("paid");
+
+  private final DurableDatabase database;
+  private final PlanRecorder recorder;
+  private final DataSource runtime;
+  private final DataSource dispatcher;
+  private final WorkOperator operator;
+  private final WorkStore store;
+  private final WorkQueue queue;
+  private volatile boolean callbackFails;
+
+  PlanWorkload(DurableDatabase database, PlanRecorder recorder, String planCacheMode) {
+    Function<String, DataSource> pool =
+        role -> recorder.pool(database.superuser(), role, planCacheMode);
+    this.database = database;
+    this.recorder = recorder;
+    this.runtime = pool.apply(DurableDatabase.RUNTIME);
+    this.dispatcher = pool.apply(DurableDatabase.DISPATCHER);
+    this.operator = WorkOperator.of(pool.apply(DurableDatabase.OPERATOR));
+    this.store = WorkStore.of(pool.apply(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES);
+    this.queue = WorkQueue.of(runtime);
+  }
+
+  void run() throws SQLException {
+    applicationCalls();
+    attempts();
+    handoffs();
+    evidence();
+    commands();
+    searches();
+    flowControl();
+    schedules();
+    backgroundWorker();
+    retention();
+    administration();
+  }
+
+  private void applicationCalls() throws SQLException {
+    String key = newKey();
+
+    try (Connection tx = runtime.getConnection()) {
+      tx.setAutoCommit(false);
+      WorkQueue joined = WorkQueue.of(runtime).in(tx);
+      joined.enqueue(CHARGE.request(key, ""));
+      joined.enqueue(CHARGE.request(key, ""));
+      joined.enqueue(CHARGE.request(newKey(), ""));
+      joined.enqueueAll(List.of(CHARGE.request(key, ""), CHARGE.request(newKey(), "")));
+      joined.scope(newKey()).enqueue(CHARGE.request(key, ""));
+      tx.rollback();
+    }
+    inBothTransactionModes(
+        view -> {
+          String job = enqueue();
+          queue.enqueueAndCommit(CHARGE.request(job, ""));
+          queue.enqueueAllAndCommit(List.of(CHARGE.request(job, ""), BACKLOG.request(job, "")));
+          view.find(CHARGE, job);
+          view.reschedule(CHARGE, job, Instant.now().plus(DAY));
+          view.cancel(CHARGE, job);
+        });
+  }
+
+  private void attempts() {
+    queue.enqueueAndCommit(BACKLOG.request(newKey(), ""));
+    worker(Body.executor(BACKLOG, work -> PAID)).runOnce(2, TIMEOUT);
+    send(work -> PAID);
+    send(work -> WorkExit.rejected("declined"));
+    send(work -> WorkExit.retryBeforeEffect("unavailable"));
+    send(
+        work -> {
+          expireLease(work);
+          runDue();
+          return PAID;
+        });
+    send(
+        work -> {
+          loseJob(work);
+          return PAID;
+        });
+    callbackFails = true;
+    WorkFilter failing = byKey(send(work -> PAID));
+    callbackFails = false;
+    operator.failingCallCounts();
+    operator.failingCalls(WorkFilter.all(), 1);
+    operator.retryCalls(failing, AUDIT);
+  }
+
+  private void handoffs() {
+    attempt(work -> work.handOff(tx -> false).thenSend(key -> "paid"));
+    attempt(
+        work ->
+            work.handOff(
+                    tx -> {
+                      throw new IllegalStateException("no customer");
+                    })
+                .thenSend(key -> "paid"));
+    attempt(
+        work ->
+            work.handOff(
+                    tx -> {
+                      expireLease(work);
+                      return true;
+                    })
+                .thenSend(key -> "paid"));
+    attempt(
+        work -> {
+          queue.cancel(CHARGE, work.key());
+          return work.handOff(tx -> true).thenSend(key -> "paid");
+        });
+    attempt(
+        work -> {
+          loseJob(work);
+          return work.handOff(tx -> true).thenSend(key -> "paid");
+        });
+    attempt(
+        work -> {
+          DSL.using(runtime, SQLDialect.POSTGRES)
+              .transaction(
+                  tx ->
+                      work.fence()
+                          .execute(tx, (same, token) -> true, work.cancellation())
+                          .orElseThrow());
+          return PAID; // the worker must look for the unverified handoff
+        });
+    DSLContext application = DSL.using(runtime, SQLDialect.POSTGRES);
+    attempt(
+        work -> {
+          for (boolean allowed : List.of(false, true)) {
+            var result =
+                application.transactionResult(
+                    tx -> work.fence().execute(tx, (same, token) -> allowed, work.cancellation()));
+            if (allowed) {
+              work.fence().requireCommitted(result.orElseThrow());
+            }
+          }
+          return PAID;
+        });
+    enqueue();
+    Worker.builder(WorkQueue.builder(runtime).transactions(application::transactionResult).build())
+        .dispatcher(dispatcher)
+        .register(paying())
+        .runOnce(10, TIMEOUT);
+  }
+
+  private void evidence() throws SQLException {
+    send(
+        work -> {
+          queue.complete(CHARGE, work.key(), "early", Evidence.applied("paid"));
+          return WorkExit.pending("early", DAY);
+        });
+    inBothTransactionModes(
+        view -> {
+          String key = send(work -> WorkExit.pending("first", DAY));
+          view.complete(CHARGE, key, "first", Evidence.applied("paid"));
+          view.complete(CHARGE, key, "second", Evidence.applied("paid again"));
+        });
+    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+    WorkView ambiguous =
+        operator
+            .list(
+                byKey(
+                    send(
+                        work -> {
+                          throw new IOException("timeout");
+                        })),
+                1)
+            .get(0);
+    change(ambiguous.workId(), "reconcile_at = now()");
+    runDue();
+    operator.details(ambiguous);
+    operator.content(ambiguous);
+    operator.errors(ambiguous);
+  }
+
+  private void commands() {
+    WorkFilter job = byKey(send(work -> WorkExit.failedWithoutEffect("declined")));
+    operator.retry(job, AUDIT.commandId(newKey()));
+    operator.reschedule(job, Instant.now().plus(DAY), AUDIT);
+    operator.dryRun().cancel(job, AUDIT);
+    operator.cancel(job, AUDIT);
+    operator.resolve(
+        byKey(send(work -> WorkExit.pending("a", DAY))), Evidence.applied("paid"), AUDIT);
+
+    String scope = newKey();
+    queue.scope(scope).enqueueAndCommit(CHARGE.request("order", ""));
+    operator.dryRun().retry(WorkFilter.all().withScope(scope), AUDIT);
+    operator.dryRun().disableScope(scope, AUDIT);
+    operator.disableScope(scope, AUDIT);
+    operator.releaseAfterRotation(WorkFilter.all().withScope(scope), AUDIT);
+    operator.cancel(WorkFilter.all().withScope(scope), AUDIT);
+    store.eraseScope(scope, "anna", "test");
+  }
+
+  private void searches() {
+    send(work -> WorkExit.pending("a", DAY));
+    send(work -> WorkExit.ambiguous("timeout"));
+    for (WorkState state : WorkState.values()) {
+      operator.list(WorkFilter.byState(state), 1);
+    }
+    operator.list(WorkFilter.byId(operator.list(WorkFilter.all(), 1).get(0).workId()), 1);
+    operator.list(WorkFilter.all().withKeyPrefix("order-00"), 1);
+    operator.counts();
+    operator.scopes();
+    operator.statistics(WorkStatistics.Period.HOUR);
+  }
+
+  private void flowControl() {
+    FlowTarget bank = FlowTarget.ofProvider("bank").inScope(SCOPE);
+    operator.pause(bank, AUDIT);
+    operator.overrideLimit(bank, Limit.concurrency(5), AUDIT);
+    operator.waiting(operator.list(byKey(send(work -> PAID)), 1).get(0));
+    operator.pauses();
+    operator.providers();
+    operator.resetLimit(bank, AUDIT);
+    operator.resume(bank, AUDIT);
+    runDue();
+  }
+
+  private void schedules() throws SQLException {
+    Schedule daily = Schedule.every(newKey(), DAY, CHARGE, "").overlap(Schedule.Overlap.SKIP);
+    inBothTransactionModes(
+        view -> {
+          view.unschedule(daily.name());
+          view.schedule(daily);
+        });
+    for (String change : List.of("clock_offset = '3 days'", "expression = 'invalid'")) {
+      database.execute(
+          "UPDATE durable.schedule SET due_at = now(), %s WHERE name = '%s'"
+              .formatted(change, daily.name()));
+      runDue();
+    }
+    worker(paying()).schedule(daily).runOnce(10, TIMEOUT);
+    operator.schedules("", 1);
+    operator.scheduleCounts();
+    operator.pauseSchedule(SCOPE, daily.name(), AUDIT);
+    operator.resumeSchedule(SCOPE, daily.name(), AUDIT);
+    operator.deleteSchedule(SCOPE, daily.name(), AUDIT);
+  }
+
+  /** Runs a job until its lease is renewed. */
+  private void backgroundWorker() {
+    var contract =
+        WorkContract.of("slow", String.class, String.class, ProviderSafety.IDEMPOTENT)
+            .leaseDuration(Duration.ofSeconds(1));
+    queue.enqueueAndCommit(contract.request(newKey(), ""));
+    database.execute("DELETE FROM durable.backlog_sample");
+    Callable<Boolean> renewed = () -> recorder.hasRecorded("RenewSql.RENEW");
+    Body<String, String> slow =
+        work -> {
+          await().atMost(TIMEOUT).until(() -> renewed.call() || work.cancellation().isCancelled());
+          return renewed.call() ? PAID : WorkExit.retryBeforeEffect("lease_lost");
+        };
+    try (Worker worker = worker(Body.executor(contract, slow)).start()) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> renewed.call() && recorder.hasRecorded("WorkerSql.UPSERT"));
+      assertThat(worker.drain(TIMEOUT)).isTrue();
+    }
+    await().atMost(TIMEOUT).until(() -> recorder.hasRecorded("WorkerSql.DEREGISTER[0]"));
+    UUID id = UUID.fromString(database.queryValue("SELECT worker_id FROM durable.worker"));
+    operator.workers();
+    operator.drain(id);
+  }
+
+  private void retention() {
+    store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), "anna", "test");
+    database.execute(
+        """
+     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, enqueued_at, finished_at)
+     SELECT durable.scope_key('default'), durable.first_id_at(t), contract_key, name, 'expired', 'x', 'x', 'canceled', t, t
+     FROM durable.contract, CAST('2020-01-01Z' AS timestamptz) t LIMIT 1
+     """);
+    store.purge(RetentionPolicy.of(DAY, Duration.ofDays(7)), TIMEOUT);
+  }
+
+  private void administration() {
+    store.useSentinel(false);
+    store.declareSynchronousReplication(false);
+    store.diagnose(DAY);
+    database.execute(
+        "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless, ambiguous_jobs) VALUES (1, now(), now(), 'promotion', false, 0)");
+    String repeated = enqueue();
+    operator.failovers();
+    operator.acknowledgeFailover(1, AUDIT);
+    operator.dryRun().confirmNoDataLoss(1, AUDIT);
+    operator.confirmNoDataLoss(1, AUDIT);
+    queue.cancel(CHARGE, repeated);
+    operator.prepareSwitchover(TIMEOUT);
+    database.execute(
+        "DELETE FROM durable.failover; UPDATE durable.server SET switchover_until = NULL");
+    store.rotateEpoch("anna", "test");
+    database.executeWithoutTriggers(
+        "DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s'"
+            .formatted(database.epoch()));
+  }
+
+  private void inBothTransactionModes(Consumer<WorkQueue> calls) throws SQLException {
+    try (Connection tx = runtime.getConnection()) {
+      tx.setAutoCommit(false);
+      calls.accept(queue.in(tx));
+      tx.commit();
+    }
+    calls.accept(queue);
+  }
+
+  /** Runs a new job whose handoff succeeds, and returns its key. */
+  private String send(Body<String, String> provider) {
+    return attempt(work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work)));
+  }
+
+  private String attempt(Body<String, String> body) {
+    String key = enqueue();
+    assertThat(worker(new Charge(body)).runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
+    return key;
+  }
+
+  private void runDue() {
+    assertThat(worker(paying()).runOnce(10, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  private Charge paying() {
+    return new Charge(work -> work.handOff(tx -> true).thenSend(key -> "paid"));
+  }
+
+  private Worker.Builder worker(WorkExecutor<?, ?> executor) {
+    return Worker.builder(queue).dispatcher(dispatcher).register(executor);
+  }
+
+  private String enqueue() {
+    String key = newKey();
+    queue.enqueueAndCommit(CHARGE.request(key, ""));
+    return key;
+  }
+
+  private void expireLease(WorkContext<?, ?> work) {
+    change(work.id(), "lease_expires_at = now()");
+  }
+
+  /** Removes a running job, as a failover can. */
+  private void loseJob(WorkContext<?, ?> work) {
+    for (String table : List.of("handoff", "permit", "dispatch", "work")) {
+      database.executeWithoutTriggers(
+          "DELETE FROM durable.%s WHERE scope_key = durable.scope_key('%s') AND work_id = '%s'"
+              .formatted(table, SCOPE, work.id()));
+    }
+  }
+
+  private void change(UUID job, String assignment) {
+    database.execute(
+        "UPDATE durable.dispatch SET %s WHERE scope_key = durable.scope_key('%s') AND work_id = '%s'"
+            .formatted(assignment, SCOPE, job));
+  }
+
+  private static String newKey() {
+    return "order-" + UUID.randomUUID();
+  }
+
+  private static WorkFilter byKey(String key) {
+    return WorkFilter.byKey(key).withScope(SCOPE);
+  }
+
+  private final class Charge
+      implements WorkExecutor<String, String>,
+          WorkReconciler<String, String>,
+          WorkCompletionHandler<String, String> {
+    private final Body<String, String> body;
+
+    Charge(Body<String, String> body) {
+      this.body = body;
+    }
+
+    @Override
+    public WorkContract<String, String> contract() {
+      return CHARGE;
+    }
+
+    @Override
+    public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
+      return body.run(work);
+    }
+
+    @Override
+    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
+      return Evidence.applied("paid");
+    }
+
+    @Override
+    public void onCompletion(DSLContext tx, Work<String, String> work) throws IOException {
+      if (callbackFails) {
+        throw new IOException("unavailable");
+      }
+    }
+  }
+}

@@ -1,0 +1,175 @@
+package dev.handofffence.internal.sql;
+
+import static java.util.Map.entry;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.WorkRows;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * No statement may read more as a scope grows, whatever the planner's statistics are. A new
+ * statement fails this test until {@link PlanWorkload} executes it.
+ */
+@Tag("slow")
+class StatementPlansTest {
+
+  /** The jobs in each of four states. A scan of one state's index entries exceeds the maximum. */
+  private static final int JOBS = 10_000;
+
+  private static final int MAX_BUFFERS_PER_SCAN = 40;
+
+  /** Statements that are executed, but whose cost grows by design. */
+  private static final Map<String, String> UNBOUNDED =
+      Map.ofEntries(
+          entry("CountSql.COUNTS", "counts the jobs that have not succeeded"),
+          entry("CountSql.UNFINISHED", "counts the unfinished jobs"),
+          entry("RollupSql.SAMPLE_BACKLOG[0]", "counts the ready jobs, once a minute per store"),
+          entry("FailingCallSql.COUNTS", "examines pending callbacks and suspended jobs"),
+          entry("SearchSql.QUERIES[FAILING_CALL]", "examines pending callbacks and suspended jobs"),
+          entry("ScheduleAdminSql.COUNTS", "counts all schedules"),
+          entry("ScheduleAdminSql.LIST", "searches and sorts all schedules"),
+          entry("IntegritySql.CHECK", "the doctor checks every row"),
+          entry("DoctorSql.OLD_WORK", "runs only beside the full integrity check"),
+          entry("FailoverSql.AMBIGUOUS", "examines the unfinished jobs after a failover"),
+          entry("FailoverSql.COUNT_AMBIGUOUS", "examines the unfinished jobs after a failover"),
+          entry(
+              "FailoverSql.CONFIRM_NO_DATA_LOSS", "examines the unfinished jobs after a failover"));
+
+  private static final Map<String, String> NOT_EXECUTED =
+      Map.ofEntries(
+          entry("CitusSql.CONFIGURE", "creates triggers during deployment, and only on Citus"),
+          entry(
+              "ScheduleSql.INSERT[0]",
+              "runs after a minute; the measured upsert has the same source"));
+
+  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  private final Map<String, String> failures = new TreeMap<>();
+  private final Map<String, String> names = SqlSnapshotTest.namesByText();
+
+  /** The content of the store at the last ANALYZE. */
+  enum Statistics {
+    MISSING("", 0),
+    OF_ANOTHER_SCOPE("'other'", 1),
+    OF_THE_SMALL_SCOPE("'default'", 15),
+    OF_MANY_SMALL_SCOPES("'small-' || n", 100);
+    final String scopes;
+    final int jobs;
+
+    Statistics(String scopes, int jobs) {
+      this.scopes = scopes;
+      this.jobs = jobs;
+    }
+  }
+
+  StatementPlansTest() throws Exception {}
+
+  @ParameterizedTest
+  @EnumSource
+  void everyStatement_readsFewBuffersInALargeScope(Statistics statistics) throws Exception {
+    forEachTable("ALTER TABLE %s SET (autovacuum_enabled = off)");
+    try (PlanRecorder recorder = new PlanRecorder(names)) {
+      // PostgreSQL switches to a generic plan after five executions if it looks no worse.
+      PlanWorkload generic = new PlanWorkload(database, recorder, "force_generic_plan");
+      PlanWorkload custom = new PlanWorkload(database, recorder, "force_custom_plan");
+      if (statistics != Statistics.MISSING) {
+        fill(statistics.scopes, statistics.jobs);
+        forEachTable("ANALYZE %s");
+      }
+      generic.run();
+      recorder.drain();
+      fill("'" + PlanWorkload.SCOPE + "'", JOBS);
+
+      check("planned before the growth", generic, recorder);
+      check("planned after the growth", custom, recorder);
+      if (statistics == Statistics.OF_MANY_SMALL_SCOPES) {
+        forEachTable("ANALYZE %s");
+        check("fresh statistics, generic", generic, recorder);
+        check("fresh statistics, custom", custom, recorder);
+      }
+    }
+    Path report =
+        Files.writeString(
+            Path.of("target", "plans-" + statistics + ".txt"),
+            String.join("\n\n", failures.values()));
+    assertThat(failures.keySet()).as("see the plans in %s", report).isEmpty();
+  }
+
+  private void check(String phase, PlanWorkload workload, PlanRecorder recorder) throws Exception {
+    workload.run();
+    Map<String, PlanRecorder.Plan> plans = recorder.drain();
+    plans.forEach(
+        (name, plan) -> {
+          if (plan.buffers() > MAX_BUFFERS_PER_SCAN && !UNBOUNDED.containsKey(name)) {
+            fail("%s: %d buffers, %s".formatted(name, plan.buffers(), phase), plan.text());
+          }
+        });
+    names.forEach(
+        (text, name) -> {
+          if (usesTheSchema(text) && !plans.containsKey(name) && !NOT_EXECUTED.containsKey(name)) {
+            fail(name + ": PlanWorkload does not execute it", "");
+          }
+        });
+    assertThat(names.values()).containsAll(UNBOUNDED.keySet()).containsAll(NOT_EXECUTED.keySet());
+  }
+
+  private void fail(String summary, String plan) {
+    failures.put(summary, "## " + summary + "\n" + plan);
+  }
+
+  /** The other statements only control transactions, change settings or read the catalog. */
+  private static boolean usesTheSchema(String text) {
+    return text.replaceAll("'[^']*'|\"", "").contains("durable.");
+  }
+
+  private void forEachTable(String command) {
+    database.execute(
+        database.queryValue(
+            "SELECT string_agg(format('%s', 'durable.' || tablename), ';') FROM pg_tables WHERE schemaname = 'durable'"
+                .formatted(command)));
+  }
+
+  /** Adds ready, pending, failed and succeeded jobs, and rows in the other tables that can grow. */
+  private void fill(String scope, int jobs) {
+    WorkRows.of(database, PlanWorkload.BACKLOG).inScopes(scope).write(jobs);
+    WorkRows.of(database, PlanWorkload.CHARGE).inScopes(scope).writeSucceeded(1);
+    database.executeWithoutTriggers(
+        """
+     CREATE TEMP TABLE added ON COMMIT DROP AS
+       SELECT durable.scope_key(%s) AS scope_key, contract_key, kind, now() + interval '1 day' AS later,
+              (left(durable.first_id_at(now() - n * interval '1 ms')::text, 24) || left(md5(random()::text), 12))::uuid AS work_id
+       FROM generate_series(%d, 1, -1) n, unnest('{pending,failed,succeeded}'::text[]) kind,
+            (SELECT contract_key FROM durable.contract WHERE name = 'charge' ORDER BY notify_on_completion DESC LIMIT 1) c
+       ORDER BY work_id;
+     INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, finished_at, revision)
+       SELECT scope_key, work_id, contract_key, 'charge', work_id, 'x', 'x', f.*
+       FROM added LEFT JOIN (SELECT 'failed'::durable.final_state, now(), 2) f ON kind = 'failed';
+     INSERT INTO durable.dispatch (scope_key, work_id, contract_key, epoch_no, state, reason, due_at, reconcile_at)
+       SELECT scope_key, work_id, contract_key, 1, 'suspended', 'awaiting_outcome', later, later FROM added WHERE kind = 'pending';
+     DELETE FROM added WHERE kind <> 'succeeded';
+     INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
+       SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM added;
+     INSERT INTO durable.handoff (scope_key, work_id, lease_generation, handoff_id) SELECT scope_key, work_id, 1, 1 FROM added;
+     INSERT INTO durable.work_event (scope_key, work_id, lease_generation, event) SELECT scope_key, work_id, 1, 'suspended' FROM added;
+     INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, kind, source)
+       SELECT scope_key, work_id, 1, 1, 'applied', 'webhook' FROM added;
+     INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
+       SELECT scope_key, work_id, contract_key, 2, later FROM added;
+     INSERT INTO durable.attempt_error (scope_key, work_id, number, slot, source, exception_class, message, stack_trace)
+       SELECT scope_key, work_id, 1, 1, 'attempt', 'Timeout', '', '' FROM added;
+     INSERT INTO durable.operator_command (scope_key, work_id, command_id, fingerprint, kind, actor, reason, affected)
+       SELECT scope_key, work_id, work_id, sha256(''), 'retry', 'anna', 'fixed', 1 FROM added;
+     INSERT INTO durable.schedule (scope_key, name, contract_name, contract_version, payload_format, payload, expression, zone,
+                                   starts_at, catch_up, overlap, declared, changed_at, next_at, next_label, due_at)
+       SELECT scope_key, work_id, 'charge', '1', 'text', 'x', 'PT24H', '', later, 'ALL', 'ALLOW', false, now(), later, '', later FROM added
+     """
+            .formatted(scope, jobs));
+  }
+}
