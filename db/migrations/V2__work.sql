@@ -246,6 +246,21 @@ CREATE INDEX dispatch_expiring_idx ON durable.dispatch (epoch_no, least(deadline
 CREATE INDEX dispatch_suspended_idx ON durable.dispatch (scope_key, work_id) WHERE state = 'suspended';
 CREATE INDEX dispatch_reconcile_idx ON durable.dispatch (epoch_no, contract_key, scope_key, reconcile_at) WHERE reconcile_at IS NOT NULL;
 
+-- The final time check of a handoff. As a function, it keeps its planner setting out of the application's transaction.
+CREATE FUNCTION durable.has_time_left(job_scope bigint, job uuid) RETURNS boolean
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+AS
+$$
+BEGIN
+    PERFORM FROM durable.dispatch d
+    WHERE d.scope_key = job_scope AND d.work_id = job
+      AND d.lease_expires_at > clock_timestamp() AND (d.deadline_at IS NULL OR d.deadline_at > clock_timestamp());
+    RETURN FOUND;
+END
+$$;
+
 -- Each row authorizes one effect and is committed before that effect.
 CREATE TABLE durable.permit
 (

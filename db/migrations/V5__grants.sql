@@ -44,6 +44,7 @@ FROM (VALUES
           ('runtime', 'failover', 'SELECT', NULL),
           ('runtime', 'handoff', 'INSERT', NULL),
           ('runtime', 'handoff', 'SELECT', NULL),
+          ('runtime', 'has_time_left', 'EXECUTE', NULL),
           ('runtime', 'integrity_problems', 'EXECUTE', NULL),
           ('runtime', 'mark_repeated_run', 'EXECUTE', NULL),
           ('runtime', 'operator_command', 'INSERT', NULL),

@@ -11,20 +11,7 @@ ROLLBACK TO SAVEPOINT durable_op;
 select
   (1 / case
     when (
-      (
-        select (
-          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-          and (
-            durable.dispatch.deadline_at is null
-            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
-          )
-        )
-        from durable.dispatch
-        where (
-          durable.dispatch.scope_key = :scope_key
-          and durable.dispatch.work_id = cast(:work_id as uuid)
-        )
-      )
+      durable.has_time_left(:scope_key, cast(:work_id as uuid))
       and coalesce(
         pg_catalog.current_setting('durable.scopes', true),
         ''
@@ -46,14 +33,6 @@ select
     ) then 1
     else 0
   end),
-  pg_catalog.set_config(
-    'enable_seqscan',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_seqscan', true),
-      ''
-    ),
-    true
-  ) as seqscan,
   pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
@@ -68,25 +47,11 @@ select
   end;
 
 -- HandoffExitSql.CHECK_AND_COMMIT[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_COMMIT[1]: HandoffExitSql.FORCE_INDEX_SCANS
--- HandoffExitSql.CHECK_AND_COMMIT[2]
+-- HandoffExitSql.CHECK_AND_COMMIT[1]
 select
   (1 / case
     when (
-      (
-        select (
-          durable.dispatch.lease_expires_at > pg_catalog.clock_timestamp()
-          and (
-            durable.dispatch.deadline_at is null
-            or durable.dispatch.deadline_at > pg_catalog.clock_timestamp()
-          )
-        )
-        from durable.dispatch
-        where (
-          durable.dispatch.scope_key = :scope_key
-          and durable.dispatch.work_id = cast(:work_id as uuid)
-        )
-      )
+      durable.has_time_left(:scope_key, cast(:work_id as uuid))
       and coalesce(
         pg_catalog.current_setting('durable.scopes', true),
         ''
@@ -109,14 +74,6 @@ select
     else 0
   end),
   pg_catalog.set_config(
-    'enable_seqscan',
-    coalesce(
-      pg_catalog.current_setting('durable.callers_seqscan', true),
-      ''
-    ),
-    true
-  ) as seqscan,
-  pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
     (:prior_scopes <> '')
@@ -129,35 +86,23 @@ select
     else pg_catalog.set_config('synchronous_commit', 'on', true)
   end || pg_catalog.set_config('client_min_messages', 'warning', true));
 
--- HandoffExitSql.CHECK_AND_COMMIT[3]
+-- HandoffExitSql.CHECK_AND_COMMIT[2]
 COMMIT;
 
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.FORCE_INDEX_SCANS
--- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.CHECK_AND_KEEP[4]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.FORCE_INDEX_SCANS
--- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.CHECK
--- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RESTORE
--- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.CHECK_AND_UNDO[6]: HandoffExitSql.RELEASE_OPERATION
+-- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.CHECK
+-- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.BACK_TO_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[3]: HandoffExitSql.RESTORE
+-- HandoffExitSql.CHECK_AND_UNDO[4]: HandoffExitSql.RELEASE_CALLBACK
+-- HandoffExitSql.CHECK_AND_UNDO[5]: HandoffExitSql.RELEASE_OPERATION
 
 -- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SET_CHECK
--- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.FORCE_INDEX_SCANS
--- HandoffExitSql.CHECK_ONLY[2]: HandoffExitSql.CHECK
-
--- HandoffExitSql.FORCE_INDEX_SCANS
-select
-  pg_catalog.set_config(
-    'durable.callers_seqscan',
-    pg_catalog.current_setting('enable_seqscan'),
-    true
-  ),
-  pg_catalog.set_config('enable_seqscan', 'off', true);
+-- HandoffExitSql.CHECK_ONLY[1]: HandoffExitSql.CHECK
 
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;

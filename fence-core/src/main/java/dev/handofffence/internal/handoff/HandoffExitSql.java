@@ -21,7 +21,6 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -68,14 +67,6 @@ final class HandoffExitSql {
           .and(IS_SAME_TRANSACTION);
 
   private static final Condition LEASE_IS_LIVE = DISPATCH.LEASE_EXPIRES_AT.gt(clock());
-  private static final Condition DEADLINE_IS_AHEAD =
-      DISPATCH.DEADLINE_AT.isNull().or(DISPATCH.DEADLINE_AT.gt(clock()));
-
-  private static final Field<Boolean> IS_UNEXPIRED =
-      field(
-          select(field(LEASE_IS_LIVE.and(DEADLINE_IS_AHEAD)))
-              .from(DISPATCH)
-              .where(HandoffRowsSql.DISPATCH_KEY));
 
   /**
    * If the caller had no scope, this also clears the session-level value. A callback that set the
@@ -83,8 +74,7 @@ final class HandoffExitSql {
    */
   private static final List<Field<?>> CHECK_AND_RESTORE =
       List.of(
-          require(condition(IS_UNEXPIRED).and(SESSION_IS_UNCHANGED)),
-          IndexScans.RESTORE,
+          require(condition(HandoffRowsSql.HAS_TIME_LEFT).and(SESSION_IS_UNCHANGED)),
           set(StoreSql.SCOPES, PRIOR_SCOPES, field(PRIOR_SCOPES.ne(inline("")))),
           setLocally(MARKER_SETTING, PRIOR_MARKER));
 
@@ -103,7 +93,6 @@ final class HandoffExitSql {
               setLocally(StoreSql.SCOPES, PRIOR_SCOPES),
               setLocally(MARKER_SETTING, PRIOR_MARKER)));
 
-  private static final Statement FORCE_INDEX_SCANS = Statement.of(select(IndexScans.FORCE));
   private static final Statement SET_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.set();
   private static final Statement BACK_TO_CHECK = HandoffSessionSql.CHECK_SAVEPOINT.rollback();
   private static final Statement BACK_TO_CALLBACK = HandoffSessionSql.CALLBACK_SAVEPOINT.rollback();
@@ -114,26 +103,18 @@ final class HandoffExitSql {
       HandoffSessionSql.OPERATION_SAVEPOINT.release();
 
   private static final Script CHECK_AND_KEEP =
-      Script.of(SET_CHECK, FORCE_INDEX_SCANS, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
+      Script.of(SET_CHECK, CHECK, RELEASE_CALLBACK, RELEASE_OPERATION);
 
   private static final Script CHECK_AND_COMMIT =
       Script.of(
           SET_CHECK,
-          FORCE_INDEX_SCANS,
           Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.flushesCommit(true))),
           Statement.ofText("COMMIT"));
 
-  private static final Script CHECK_ONLY = Script.of(SET_CHECK, FORCE_INDEX_SCANS, CHECK);
+  private static final Script CHECK_ONLY = Script.of(SET_CHECK, CHECK);
 
   private static final Script CHECK_AND_UNDO =
-      Script.of(
-          SET_CHECK,
-          FORCE_INDEX_SCANS,
-          CHECK,
-          BACK_TO_CALLBACK,
-          RESTORE,
-          RELEASE_CALLBACK,
-          RELEASE_OPERATION);
+      Script.of(SET_CHECK, CHECK, BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
 
   private static final Script UNDO =
       Script.of(BACK_TO_CALLBACK, RESTORE, RELEASE_CALLBACK, RELEASE_OPERATION);
@@ -288,8 +269,9 @@ final class HandoffExitSql {
   }
 
   /** Returns whether a row that could not be locked is visible. */
-  static boolean isVisible(SqlSession session, RowRefusal absent, Claim claim) throws SQLException {
-    Row seen =
+  static boolean isVisible(SqlSession session, RowRefusal refusal, Claim claim)
+      throws SQLException {
+    Row visibility =
         send(session, byIndex(READ_VISIBILITY), HandoffRowsSql.keys(claim))
             .of(READ_VISIBILITY)
             .single();

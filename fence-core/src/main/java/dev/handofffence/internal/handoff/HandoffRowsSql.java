@@ -34,6 +34,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
 import org.jooq.Table;
+import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -54,6 +55,10 @@ final class HandoffRowsSql {
 
   static final Condition DISPATCH_KEY =
       DISPATCH.SCOPE_KEY.eq(SCOPE_KEY).and(DISPATCH.WORK_ID.eq(WORK_ID));
+
+  /** Whether neither the lease nor the deadline has expired. */
+  static final Field<Boolean> HAS_TIME_LEFT =
+      DSL.function(name("durable", "has_time_left"), SQLDataType.BOOLEAN, SCOPE_KEY, WORK_ID);
 
   static final Condition PERMIT_KEY =
       PERMIT

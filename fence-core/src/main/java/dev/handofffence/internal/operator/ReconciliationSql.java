@@ -175,7 +175,7 @@ final class ReconciliationSql {
 
   private static Statement claim() {
     Dispatch row = DISPATCH.as("r");
-    Table<?> held =
+    Table<?> locked =
         select(row.CONTRACT_KEY)
             .from(row)
             .where(row.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
@@ -191,10 +191,10 @@ final class ReconciliationSql {
                 DISPATCH.RECONCILE_COUNT,
                 least(DISPATCH.RECONCILE_COUNT, inline((short) 1000)).plus(inline((short) 1)))
             .set(DISPATCH.RECONCILE_AT, nextReconcileAt())
-            .from(held, CONTRACT, WORK, SCOPE)
+            .from(locked, CONTRACT, WORK, SCOPE)
             .where(DISPATCH.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
             .and(DISPATCH.WORK_ID.eq(CommandPreambleSql.WORK_ID))
-            .and(CONTRACT.CONTRACT_KEY.eq(column(held, DISPATCH.CONTRACT_KEY)))
+            .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
             .and(WORK.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
             .and(WORK.WORK_ID.eq(CommandPreambleSql.WORK_ID))
             .and(SCOPE.SCOPE_KEY.eq(CommandPreambleSql.SCOPE_KEY))
