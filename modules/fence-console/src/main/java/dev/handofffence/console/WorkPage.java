@@ -15,6 +15,7 @@ import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -115,8 +116,14 @@ final class WorkPage {
     }
     List<Html> choices = new ArrayList<>();
     List<Html> parts = new ArrayList<>();
+    Map<Action, Optional<Problem>> refusals = new EnumMap<>(Action.class);
     for (Action action : Action.values()) {
-      Optional<Problem> refusal = refusal(action, work);
+      if (action == Action.RESCHEDULE && work.state() != WorkState.READY) {
+        continue; // saves a dry run
+      }
+      // These two resolutions have the same preconditions, so they share a dry run.
+      Action checked = action == Action.REJECTED ? Action.NOT_APPLIED : action;
+      Optional<Problem> refusal = refusals.computeIfAbsent(checked, key -> refusal(key, work));
       if (refusal.isEmpty()) {
         choices.add(choice(action, work));
       } else if (!NOT_APPLICABLE.contains(refusal.get())) {

@@ -282,6 +282,7 @@ final class ConsoleFixture implements AutoCloseable {
             FOR k IN SELECT * FROM keys LOOP
                 EXECUTE format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', k.of_table, k.key, k.definition);
             END LOOP;
+            REINDEX INDEX durable.work_idempotency_key_key; -- the one unique key that is not a constraint
         END $$
         """
             .formatted(count));
