@@ -54,7 +54,10 @@ enum RefusalCause {
   DEADLINE_PASSED(
       Problem.DEADLINE_PASSED, Stage.EXPIRY, dispatch("deadline_at = clock_timestamp()"));
 
-  /** The step that detects the cause. Later rows are not locked. */
+  /**
+   * The step of the fence that detects the cause. The fence stops there and does not lock the rows
+   * that later steps check.
+   */
   enum Stage {
     STORE,
     SCOPE,

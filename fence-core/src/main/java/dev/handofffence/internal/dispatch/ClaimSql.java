@@ -50,7 +50,7 @@ import org.jooq.impl.SQLDataType;
 /**
  * Claims jobs and inserts their permits in one statement.
  *
- * <p>The statement skips locked rows and never waits, so it can evaluate the time while locking. It
+ * <p>The statement skips locked rows, so no lock wait can make its deadline checks stale. It
  * updates by {@code ctid}: a concurrently changed row stays ready for the next claim. Jobs that
  * missed a deadline are left to {@link LostLeases}.
  */

@@ -47,7 +47,8 @@ public final class InvocationBinder {
   }
 
   /**
-   * Creates an inactive invocation. The first call opens a connection to discover the endpoints.
+   * Creates an inactive invocation. The first call opens a connection to read the hosts, ports and
+   * database name from its JDBC URL.
    *
    * @param isCurrent whether the attempt is neither canceled nor, by the local clock, expired
    * @throws dev.handofffence.FenceException DUR103 if no connection is available

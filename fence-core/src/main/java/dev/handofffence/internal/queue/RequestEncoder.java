@@ -23,7 +23,10 @@ final class RequestEncoder {
   private final int maxPayloadBytes;
   private final TimeOrderedIds ids = new TimeOrderedIds(InstantSource.system());
 
-  /** Caches the last digest, because consecutive requests usually use the same contract. */
+  /**
+   * Caches the last contract row to avoid hashing its settings again. Consecutive requests usually
+   * use the same contract.
+   */
   private volatile @Nullable ContractRow cachedContract;
 
   RequestEncoder(UUID storeId, int maxPayloadBytes) {

@@ -164,8 +164,8 @@ final class DefaultWorker implements Worker {
   }
 
   /**
-   * Keeps the backoff while notifications are in use, because frequent polls would only compete
-   * with the notified workers.
+   * Resets the poll backoff, unless a notification woke this worker and it still requests
+   * notifications. In that case, frequent polls would only compete with the notified workers.
    */
   private void resetPollInterval() {
     if (!followsNotification || !heartbeat.requestsNotifications()) {

@@ -108,7 +108,8 @@ public final class PostgresServer implements AutoCloseable {
   }
 
   /**
-   * Records a role's session timeouts and their sources in the release evidence.
+   * Records a role's session timeouts, and where each was set, for the report of the release
+   * checks.
    *
    * @param role a data source created by this class
    */

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
- * Writes server metadata for the release evidence to the directory in the system property {@code
- * fence.facts}. Does nothing if the property is unset.
+ * Writes server metadata for the report of the release checks to the directory in the system
+ * property {@code fence.facts}. Does nothing if the property is unset.
  */
 final class ServerFacts {
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Answers an operator's questions during an incident, each within two pages of the navigation. */
+/** An operator can answer each question about an incident by opening at most two pages. */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OnCallInBrowserTest {

@@ -70,7 +70,7 @@ final class Round {
 
   private void lateOutcomes() {
     shop.runWorker();
-    shop.runWorker(); // runs the jobs that reconcilers have released
+    shop.runWorker(); // runs the jobs that reconcilers resolved as not applied
     for (Stall stall : Stall.values()) {
       shop.place(MANUAL_RESOLUTION).stall = stall;
     }
@@ -112,7 +112,10 @@ final class Round {
         });
   }
 
-  /** The repeated jobs wait until the lost keys have expired, but for less than a whole window. */
+  /**
+   * Clients repeat jobs that a failover lost. When workers return, the provider has forgotten the
+   * keys, although the new jobs are younger than the idempotency window.
+   */
   private void lostEnqueues() {
     failovers.lossy(
         Duration.ofHours(20),
