@@ -174,9 +174,9 @@ select
   ) > 0) as permit;
 
 -- HandoffExitSql.REFUSE[0]: HandoffExitSql.BACK_TO_CALLBACK
--- HandoffExitSql.REFUSE[1]: StoreSql.OVERRIDE_PLANNER
+-- HandoffExitSql.REFUSE[1]: PlannerSql.OVERRIDE
 -- HandoffExitSql.REFUSE[2]: HandoffExitSql.READ_TIME_REFUSAL
--- HandoffExitSql.REFUSE[3]: StoreSql.RESTORE_PLANNER
+-- HandoffExitSql.REFUSE[3]: PlannerSql.RESTORE
 -- HandoffExitSql.REFUSE[4]: HandoffExitSql.RESTORE
 -- HandoffExitSql.REFUSE[5]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.REFUSE[6]: HandoffExitSql.RELEASE_OPERATION

@@ -294,9 +294,9 @@ select
   end;
 
 -- EnqueueSql.JOINED.diagnose[2]: StoreSql.READ
--- EnqueueSql.JOINED.diagnose[3]: StoreSql.OVERRIDE_PLANNER
+-- EnqueueSql.JOINED.diagnose[3]: PlannerSql.OVERRIDE
 -- EnqueueSql.JOINED.diagnose[4]: EnqueueSql.DIAGNOSE
--- EnqueueSql.JOINED.diagnose[5]: StoreSql.RESTORE_PLANNER
+-- EnqueueSql.JOINED.diagnose[5]: PlannerSql.RESTORE
 -- EnqueueSql.JOINED.diagnose[6]
 select pg_catalog.set_config(
   'durable.scopes',

@@ -45,14 +45,14 @@ where l.relation = 'durable.permit'::pg_catalog.regclass and l.mode = 'RowShareL
 SAVEPOINT durable_write;
 
 -- ScopeWriteSql.ENTER[1]: ScopeWriteSql.READ_SCOPES
--- ScopeWriteSql.ENTER[2]: StoreSql.OVERRIDE_PLANNER
+-- ScopeWriteSql.ENTER[2]: PlannerSql.OVERRIDE
 -- ScopeWriteSql.ENTER[3]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.ENTER[4]: StoreSql.READ
 
 -- ScopeWriteSql.LEAVE[0]
 select pg_catalog.set_config('durable.scopes', :callers_scopes, true);
 
--- ScopeWriteSql.LEAVE[1]: StoreSql.RESTORE_PLANNER
+-- ScopeWriteSql.LEAVE[1]: PlannerSql.RESTORE
 -- ScopeWriteSql.LEAVE[2]
 RELEASE SAVEPOINT durable_write;
 

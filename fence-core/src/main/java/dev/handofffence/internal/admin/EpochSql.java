@@ -28,7 +28,7 @@ final class EpochSql {
   /** Replaces the expected epoch under the exclusive epoch lock, then reads the store row. */
   static final Script ROTATE =
       Script.of(
-          Statement.of(select(StoreSql.flushesCommit(true))),
+          Statement.of(select(StoreSql.durableCommit())),
           StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
           activate(),
           StoreSql.READ);

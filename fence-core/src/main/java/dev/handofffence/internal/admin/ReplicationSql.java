@@ -26,7 +26,7 @@ final class ReplicationSql {
 
   /** Recovers first, so that a new setting cannot hide a failover that has already happened. */
   private static final Statement PREAMBLE =
-      Statement.of(select(StoreSql.flushesCommit(true), StoreSql.EPOCH_LOCK, ServerSql.CHECK));
+      Statement.of(select(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK, ServerSql.CHECK));
 
   static final Script SET_SYNCHRONOUS =
       Script.of(PREAMBLE, Statement.of(update(SERVER).set(SERVER.SYNCHRONOUS, ENABLED)));

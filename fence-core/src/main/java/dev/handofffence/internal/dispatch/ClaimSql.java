@@ -26,6 +26,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.routines.ChargeClaims;
 import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
@@ -107,7 +108,7 @@ final class ClaimSql {
   /** Consumes rate limit tokens and marks probes. Must follow {@link #CLAIM}. */
   static final Statement CHARGE =
       Statement.of(
-          select(StoreSql.call("charge_claims", CONTRACT_NAMES)).where(QUOTAS.isNotNull()));
+          select(StoreSql.call(new ChargeClaims(), CONTRACT_NAMES)).where(QUOTAS.isNotNull()));
 
   private ClaimSql() {}
 

@@ -17,6 +17,7 @@ import static org.jooq.impl.DSL.withRecursive;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.tables.DispatchQueue;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -62,7 +63,7 @@ final class PollSql {
   private static final Field<Integer> NUMBER = column(PART, STEP);
 
   /** Forces index plans, regardless of table statistics. */
-  static final Statement ENTER = Statement.of(select(StoreSql.plansByKeys()));
+  static final Statement ENTER = Statement.of(select(PlannerSql.USE_INDEXES));
 
   /**
    * Returns the partitions that have ready jobs, using a loose index scan: one index descent per

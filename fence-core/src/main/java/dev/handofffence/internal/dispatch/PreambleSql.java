@@ -4,6 +4,7 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
@@ -26,14 +27,14 @@ final class PreambleSql {
   static final Param<String> LOCK_TIMEOUT = param("lock_timeout", SQLDataType.VARCHAR);
 
   /** For transactions whose commit must be durable. */
-  static final Statement ENTER = enter(StoreSql.flushesCommit(true));
+  static final Statement ENTER = enter(StoreSql.durableCommit());
 
   /** For lease renewals, which may safely be lost in a crash. */
-  static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.flushesCommit(false));
+  static final Statement ENTER_WITHOUT_FLUSH = enter(StoreSql.asyncCommit());
 
   /** For transactions that wait for row locks. */
   static final Statement ENTER_BLOCKING =
-      enter(StoreSql.flushesCommit(true), SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT));
+      enter(StoreSql.durableCommit(), SessionSettings.setLocally("lock_timeout", LOCK_TIMEOUT));
 
   private PreambleSql() {}
 
@@ -41,7 +42,7 @@ final class PreambleSql {
     List<SelectFieldOrAsterisk> fields = new ArrayList<>();
     fields.add(StoreSql.EPOCH_LOCK);
     fields.add(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES));
-    fields.addAll(StoreSql.plansByKeys());
+    fields.addAll(PlannerSql.USE_INDEXES);
     fields.addAll(List.of(extraFields));
     fields.add(ServerSql.CHECK);
     return Statement.of(select(fields));

@@ -8,6 +8,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.Provider;
+import dev.handofffence.generated.routines.RecordResponses;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
@@ -87,7 +88,7 @@ final class ProviderSql {
           Statement.of(
               select(
                       StoreSql.call(
-                          "record_responses",
+                          new RecordResponses(),
                           RESPONSES.columns().stream()
                               .map(ArrayColumn::parameter)
                               .toArray(Field<?>[]::new)))

@@ -14,7 +14,7 @@ import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -71,7 +71,7 @@ final class HandoffEntrySql {
           select(
                   HandoffRowsSql.SCOPE_LOCK,
                   setLocally(MARKER_SETTING, STORE.EPOCH_NO.cast(SQLDataType.VARCHAR)))
-              .select(IndexScans.FORCE)
+              .select(PlannerSql.DISABLE_SEQSCAN)
               .from(STORE)
               .where(StoreSql.IS_USABLE));
 
@@ -79,13 +79,14 @@ final class HandoffEntrySql {
 
   private static final Statement LOCK_ROWS =
       Statement.ofRows(
-          select(HandoffRowsSql.REFUSAL, IndexScans.RESTORE).from(HandoffRowsSql.LOCKED_ROWS));
+          select(HandoffRowsSql.REFUSAL, PlannerSql.RESTORE_SEQSCAN)
+              .from(HandoffRowsSql.LOCKED_ROWS));
 
   /** PostgreSQL executes an unreferenced INSERT after the main query, so the locks come first. */
   private static final Statement LOCK_ROWS_AND_RECORD =
       Statement.ofRows(
           with(HandoffRowsSql.RECORD)
-              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK, IndexScans.RESTORE)
+              .select(HandoffRowsSql.REFUSAL, MARK_CALLBACK, PlannerSql.RESTORE_SEQSCAN)
               .from(HandoffRowsSql.LOCKED_ROWS));
 
   /** The driver skips autosave for SQL that starts with SAVEPOINT or SET TRANSACTION. */

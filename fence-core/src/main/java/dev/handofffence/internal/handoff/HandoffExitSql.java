@@ -21,6 +21,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -108,7 +109,7 @@ final class HandoffExitSql {
   private static final Script CHECK_AND_COMMIT =
       Script.of(
           SET_CHECK,
-          Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.flushesCommit(true))),
+          Statement.of(select(CHECK_AND_RESTORE).select(StoreSql.durableCommit())),
           Statement.ofText("COMMIT"));
 
   private static final Script CHECK_ONLY = Script.of(SET_CHECK, CHECK);
@@ -174,7 +175,7 @@ final class HandoffExitSql {
   private HandoffExitSql() {}
 
   private static Script byIndex(Statement query) {
-    return Script.of(StoreSql.OVERRIDE_PLANNER, query, StoreSql.RESTORE_PLANNER);
+    return Script.of(PlannerSql.OVERRIDE, query, PlannerSql.RESTORE);
   }
 
   private static Field<Boolean> rowExists(Table<?> table, Condition key, String name) {

@@ -13,7 +13,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.dispatch.Claim;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -50,8 +50,8 @@ final class TransactionOutcomeSql {
 
   private static final Statement PREAMBLE =
       Statement.of(
-          select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES), StoreSql.flushesCommit(true))
-              .select(IndexScans.FORCE));
+          select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPES), StoreSql.durableCommit())
+              .select(PlannerSql.DISABLE_SEQSCAN));
 
   private static final Statement READ_PERMIT =
       Statement.ofRows(

@@ -6,6 +6,7 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
@@ -33,7 +34,7 @@ final class CommandPreambleSql {
   /** Makes the scope visible to row-level security. */
   static final Field<String> SET_SCOPE = StoreSql.setScope(SCOPE_KEY);
 
-  static final Statement PREAMBLE = Statement.of(select(SET_SCOPE).select(StoreSql.plansByKeys()));
+  static final Statement PREAMBLE = Statement.of(select(SET_SCOPE).select(PlannerSql.USE_INDEXES));
 
   private CommandPreambleSql() {}
 

@@ -18,6 +18,7 @@ import static org.jooq.impl.DSL.selectOne;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -70,11 +71,11 @@ final class CommandSql {
           Statement.of(
               select(
                       SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
-                      StoreSql.flushesCommit(true),
+                      StoreSql.durableCommit(),
                       StoreSql.EPOCH_LOCK,
                       ServerSql.CHECK,
                       CommandPreambleSql.SET_SCOPE)
-                  .select(StoreSql.plansByKeys())));
+                  .select(PlannerSql.USE_INDEXES)));
 
   /** Prepares a dry run. */
   static final Script PREAMBLE = Script.of(CommandPreambleSql.PREAMBLE);

@@ -14,6 +14,7 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.with;
 
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
@@ -61,7 +62,7 @@ final class ConflictSql {
         DSL.arrayAggDistinct(column(FIRST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
     return Statement.of(
         select(SessionSettings.setLocally(StoreSql.SCOPES, coalesce(scopes, inline(""))))
-            .select(StoreSql.plansByKeys())
+            .select(PlannerSql.USE_INDEXES)
             .from(FIRST));
   }
 

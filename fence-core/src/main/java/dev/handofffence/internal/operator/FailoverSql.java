@@ -29,7 +29,7 @@ final class FailoverSql {
       function(name("durable", "confirm_no_data_loss"), SQLDataType.BIGINT, ID, ACTOR, REASON)
           .as("cleared");
 
-  static final Statement PREAMBLE = Statement.of(select(StoreSql.flushesCommit(true)));
+  static final Statement PREAMBLE = Statement.of(select(StoreSql.durableCommit()));
 
   static final Statement LIST =
       Statement.ofRows(

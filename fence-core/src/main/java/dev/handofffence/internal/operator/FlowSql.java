@@ -19,6 +19,7 @@ import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.Limit;
 import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.routines.AddDefaultProvider;
 import dev.handofffence.internal.dispatch.LimitSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -114,7 +115,7 @@ final class FlowSql {
   static final Script OVERRIDE_LIMIT =
       Script.of(
           Statement.of(
-              select(StoreSql.call("add_default_provider", PROVIDER_NAME))
+              select(StoreSql.call(new AddDefaultProvider(), PROVIDER_NAME))
                   .where(HAS_CONTRACTS.not())),
           Statement.of(
               insertInto(PROVIDER_STATE)

@@ -22,6 +22,7 @@ import dev.handofffence.generated.tables.Dispatch;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -77,7 +78,7 @@ final class ReconciliationSql {
   /**
    * Visits the scopes after the cursor in key order. A scope with no due job yields a null job ID.
    */
-  static final Script FIND = Script.of(Statement.of(select(StoreSql.plansByKeys())), DUE_WORK);
+  static final Script FIND = Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), DUE_WORK);
 
   static final Statement CLAIMED_WORK = claim();
 
@@ -89,11 +90,11 @@ final class ReconciliationSql {
       Script.of(
           Statement.of(
               select(
-                      StoreSql.flushesCommit(false),
+                      StoreSql.asyncCommit(),
                       StoreSql.EPOCH_LOCK,
                       ServerSql.CHECK,
                       CommandPreambleSql.SET_SCOPE)
-                  .select(StoreSql.plansByKeys())),
+                  .select(PlannerSql.USE_INDEXES)),
           StoreSql.READ,
           CLAIMED_WORK);
 

@@ -27,6 +27,7 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -116,7 +117,7 @@ final class SearchSql {
   static final Statement PREAMBLE =
       Statement.of(
           select(SessionSettings.setLocally(StoreSql.SCOPES, SCOPE_KEYS.cast(SQLDataType.VARCHAR)))
-              .select(StoreSql.plansByKeys()));
+              .select(PlannerSql.USE_INDEXES));
 
   private static final Map<Source, Statement> QUERIES =
       Map.ofEntries(

@@ -32,6 +32,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
@@ -151,7 +152,7 @@ final class EnqueueSql {
     insertFirstDelayed = script(INSERT_SCOPES, INSERT_CONTRACTS, InsertJobsSql.BATCH);
     diagnose =
         joined
-            ? script(StoreSql.READ, StoreSql.OVERRIDE_PLANNER, DIAGNOSE, StoreSql.RESTORE_PLANNER)
+            ? script(StoreSql.READ, PlannerSql.OVERRIDE, DIAGNOSE, PlannerSql.RESTORE)
             : script(StoreSql.READ, DIAGNOSE);
   }
 
@@ -246,8 +247,8 @@ final class EnqueueSql {
 
   /** Commit settings are changed only in the library's own transactions. */
   private static List<Field<?>> ownSettings(Field<?>... settings) {
-    List<Field<?>> all = new ArrayList<>(StoreSql.plansByKeys());
-    all.add(StoreSql.flushesCommit(true));
+    List<Field<?>> all = new ArrayList<>(PlannerSql.USE_INDEXES);
+    all.add(StoreSql.durableCommit());
     all.addAll(List.of(settings));
     return all;
   }

@@ -25,11 +25,12 @@ import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.generated.routines.MarkRepeatedRun;
 import dev.handofffence.internal.schedule.FiringPlan;
 import dev.handofffence.internal.schedule.PlannedRun;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
 import dev.handofffence.internal.sql.JooqCompat;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
@@ -89,7 +90,7 @@ final class FiringSql {
               .orderBy(SCHEDULE_QUEUE.DUE_AT)
               .limit(inline(POLL_LIMIT)));
   private static final Script POLL_BY_INDEX =
-      Script.of(Statement.of(select(StoreSql.plansByKeys())), POLL);
+      Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), POLL);
 
   static final Field<String> SCOPE_ID = enabledScope().as("scope_id");
   private static final Statement DUE =
@@ -112,14 +113,14 @@ final class FiringSql {
   private static final Statement LAST_JOB =
       Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
   private static final Script LOCK =
-      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, IndexScans.NO_SORT)), DUE);
+      Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), DUE);
 
   private static final Script RECORD_RUN =
       Script.of(
           Statement.of(
               select(
                   StoreSql.call(
-                      "mark_repeated_run",
+                      new MarkRepeatedRun(),
                       SCOPE_KEY,
                       WORK_ID,
                       field(

@@ -9,6 +9,7 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
@@ -53,17 +54,17 @@ final class ScopeWriteSql {
               Statement.of(
                   select(
                           SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
-                          StoreSql.flushesCommit(true))
-                      .select(StoreSql.plansByKeys())))
+                          StoreSql.durableCommit())
+                      .select(PlannerSql.USE_INDEXES)))
           .then(LOCK);
 
   private static final Script ENTER =
-      Script.of(SAVEPOINT.set(), READ_SCOPES, StoreSql.OVERRIDE_PLANNER).then(LOCK);
+      Script.of(SAVEPOINT.set(), READ_SCOPES, PlannerSql.OVERRIDE).then(LOCK);
 
   private static final Script LEAVE =
       Script.of(
           Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, CALLERS_SCOPES))),
-          StoreSql.RESTORE_PLANNER,
+          PlannerSql.RESTORE,
           SAVEPOINT.release());
 
   /** Recognizes a handoff by its locking read of a permit. */

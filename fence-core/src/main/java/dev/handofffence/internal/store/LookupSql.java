@@ -15,7 +15,7 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -96,13 +96,13 @@ public final class LookupSql {
                       SessionSettings.setLocally(
                           CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
                       StoreSql.setScope(SCOPE_KEY))
-                  .select(IndexScans.FORCE)),
+                  .select(PlannerSql.DISABLE_SEQSCAN)),
           FIND,
           Statement.of(
               select(
                   SessionSettings.setLocally(
                       StoreSql.SCOPES, SessionSettings.ownSetting(CALLERS_SCOPES)),
-                  IndexScans.RESTORE)));
+                  PlannerSql.RESTORE_SEQSCAN)));
 
   private LookupSql() {}
 

@@ -4,17 +4,15 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SERVER;
 import static dev.handofffence.internal.sql.JooqCompat.notExists;
 import static org.jooq.impl.DSL.field;
-import static org.jooq.impl.DSL.function;
 import static org.jooq.impl.DSL.max;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 
+import dev.handofffence.generated.routines.CheckServer;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.impl.SQLDataType;
 
 /** Building blocks that protect a transaction against failovers (protocol section 4). */
 public final class ServerSql {
@@ -22,7 +20,7 @@ public final class ServerSql {
    * Recovers from a pending failover. Select it after the epoch lock, and read jobs in a later
    * statement.
    */
-  public static final Field<?> CHECK = function(name("durable", "check_server"), SQLDataType.OTHER);
+  public static final Field<?> CHECK = StoreSql.call(new CheckServer());
 
   /** False while claims are paused for a planned switchover. */
   public static final Condition ALLOWS_CLAIMS =

@@ -3,11 +3,12 @@ package dev.handofffence.internal.store;
 import static dev.handofffence.generated.Tables.STORE;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.routines.LockExclusively;
+import dev.handofffence.generated.routines.RequireCurrentSnapshot;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.JooqCompat;
@@ -16,11 +17,11 @@ import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
+import org.jooq.Routine;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
@@ -88,28 +89,6 @@ public final class StoreSql {
   public static final Statement SET_READ_COMMITTED =
       Statement.ofText("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
 
-  private static final List<Map.Entry<String, String>> PLANNER =
-      List.of(
-          Map.entry("plan_cache_mode", "force_generic_plan"),
-          Map.entry("enable_seqscan", "off"),
-          Map.entry("enable_bitmapscan", "off"),
-          Map.entry("enable_hashjoin", "off"),
-          Map.entry("enable_mergejoin", "off"),
-          Map.entry("enable_material", "off"),
-          Map.entry("enable_memoize", "off"),
-          // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
-          Map.entry("max_parallel_workers_per_gather", "0"),
-          Map.entry("jit", "off"));
-
-  /**
-   * Applies {@link #plansByKeys} in an application's transaction, until {@link #RESTORE_PLANNER}.
-   */
-  public static final Statement OVERRIDE_PLANNER =
-      Statement.of(select(copyPlanner("", "durable.callers_")).select(plansByKeys()));
-
-  public static final Statement RESTORE_PLANNER =
-      Statement.of(select(copyPlanner("durable.callers_", "")));
-
   private StoreSql() {}
 
   /**
@@ -130,12 +109,12 @@ public final class StoreSql {
    * that other sessions do not queue behind it. Read the guarded state in a later statement.
    */
   public static Statement lockExclusively(Field<Long> key) {
-    return Statement.of(select(call("lock_exclusively", key, Times.ofMicros(LOCK_TIMEOUT))));
+    return Statement.of(select(call(new LockExclusively(), key, Times.ofMicros(LOCK_TIMEOUT))));
   }
 
   /** Calls a function of the schema that returns void, for which jOOQ generates no field. */
-  public static Field<Object> call(String function, Field<?>... arguments) {
-    return DSL.function(name("durable", function), SQLDataType.OTHER, arguments);
+  public static Field<Object> call(Routine<Void> function, Field<?>... arguments) {
+    return DSL.function(function.getQualifiedName(), SQLDataType.OTHER, arguments);
   }
 
   /**
@@ -145,7 +124,7 @@ public final class StoreSql {
   public static Field<Object> requireCurrentSnapshot(Field<Long[]> scopeKeys) {
     return when(
         SessionSettings.setting("transaction_isolation").ne(inline("read committed")),
-        DSL.function(name("durable", "require_current_snapshot"), SQLDataType.OTHER, scopeKeys));
+        call(new RequireCurrentSnapshot(), scopeKeys));
   }
 
   /** Converts the result of {@link #READ}. Returns null if the row is missing. */
@@ -154,31 +133,16 @@ public final class StoreSql {
   }
 
   /**
-   * Returns local settings that force nested loops over index lookups. Plans are cached, and the
-   * statistics of a queue table are usually stale.
+   * Makes this transaction's commit wait until it is durable. Also enables the server warning by
+   * which {@link dev.handofffence.internal.sql.Replication} detects an unconfirmed commit.
    */
-  public static List<Field<String>> plansByKeys() {
-    return PLANNER.stream().map(each -> set(each.getKey(), each.getValue())).toList();
+  public static Field<String> durableCommit() {
+    return raiseSynchronousCommit().concat(set("client_min_messages", "warning"));
   }
 
-  private static List<Field<String>> copyPlanner(String fromPrefix, String toPrefix) {
-    return PLANNER.stream()
-        .map(Map.Entry::getKey)
-        .map(
-            name ->
-                SessionSettings.setLocally(
-                    toPrefix + name, SessionSettings.setting(fromPrefix + name)))
-        .toList();
-  }
-
-  /**
-   * Sets whether this transaction's commit is durable. A durable commit also enables the warning
-   * that {@link dev.handofffence.internal.sql.Replication} checks.
-   */
-  public static Field<String> flushesCommit(boolean value) {
-    return value
-        ? raiseSynchronousCommit().concat(set("client_min_messages", "warning"))
-        : set("synchronous_commit", "off");
+  /** Lets this transaction commit without waiting for the disk, so a server crash may lose it. */
+  public static Field<String> asyncCommit() {
+    return set("synchronous_commit", "off");
   }
 
   /** Raises {@code synchronous_commit} to at least {@code on} for this transaction. */

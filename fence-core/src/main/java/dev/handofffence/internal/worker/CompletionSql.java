@@ -6,7 +6,7 @@ import static dev.handofffence.generated.Tables.DUE_COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
-import static dev.handofffence.internal.sql.IndexScans.NO_SORT;
+import static dev.handofffence.internal.sql.PlannerSql.NO_SORT;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -22,7 +22,7 @@ import static org.jooq.impl.DSL.withRecursive;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.IndexScans;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -97,13 +97,13 @@ final class CompletionSql {
                       StoreSql.EPOCH_LOCK,
                       SessionSettings.setLocally(StoreSql.SCOPES, SCOPES),
                       SessionSettings.setLocally("lock_timeout", inline("5s")),
-                      StoreSql.flushesCommit(false),
+                      StoreSql.asyncCommit(),
                       NO_SORT)
-                  .select(StoreSql.plansByKeys())));
+                  .select(PlannerSql.USE_INDEXES)));
 
   private static final Statement DUE = dueBacklogs();
   private static final Script FIND =
-      Script.of(Statement.of(select(NO_SORT).select(StoreSql.plansByKeys())), DUE);
+      Script.of(Statement.of(select(NO_SORT).select(PlannerSql.USE_INDEXES)), DUE);
   private static final Statement CLAIMED = claimEvents();
   private static final Script CLAIM = ENTER.then(Script.of(CLAIMED));
 
@@ -117,7 +117,7 @@ final class CompletionSql {
                       StoreSql.EPOCH_LOCK,
                       SessionSettings.setLocally(StoreSql.SCOPES, SCOPES),
                       StoreSql.LIMIT_IDLE_TIME)
-                  .select(IndexScans.FORCE)),
+                  .select(PlannerSql.DISABLE_SEQSCAN)),
           DELETED);
   private static final Script PROBE = Script.of(Statement.of(selectOne()));
 
@@ -269,7 +269,7 @@ final class CompletionSql {
                     .and(CURRENT_VERSION.eq(VERSION))
                     .forNoKeyUpdate()
                     .skipLocked())
-            .returningResult(IndexScans.RESTORE));
+            .returningResult(PlannerSql.RESTORE_SEQSCAN));
   }
 
   private static Statement claimEvents() {

@@ -3,6 +3,8 @@ package dev.handofffence.internal.worker;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.generated.routines.RecordAttempts;
+import dev.handofffence.generated.routines.SampleBacklog;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
@@ -17,6 +19,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.DataType;
 import org.jooq.Field;
+import org.jooq.Routine;
 import org.jooq.impl.SQLDataType;
 
 /** Writes statistics. Nothing is written on a store or epoch mismatch. */
@@ -55,14 +58,14 @@ final class RollupSql {
           Statement.of(
               select(
                   SessionSettings.setLocally("statement_timeout", inline("3s")),
-                  StoreSql.flushesCommit(false))),
+                  StoreSql.asyncCommit())),
           Statement.of(select(StoreSql.EPOCH_LOCK)));
 
   private static final Script RECORD_ATTEMPTS =
       call(
-          "record_attempts",
+          new RecordAttempts(),
           COUNTS.columns().stream().map(ArrayColumn::parameter).toArray(Field<?>[]::new));
-  private static final Script SAMPLE_BACKLOG = call("sample_backlog");
+  private static final Script SAMPLE_BACKLOG = call(new SampleBacklog());
 
   private RollupSql() {}
 
@@ -78,7 +81,7 @@ final class RollupSql {
         .add(SAMPLE_BACKLOG, StoreSql.bind(new Binds(), store));
   }
 
-  private static Script call(String function, Field<?>... arguments) {
+  private static Script call(Routine<Void> function, Field<?>... arguments) {
     return Script.of(
         Statement.of(
             select(StoreSql.call(function, arguments)).where(StoreSql.epochNo().isNotNull())));

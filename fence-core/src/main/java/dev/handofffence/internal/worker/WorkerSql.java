@@ -56,8 +56,7 @@ final class WorkerSql {
       field(WORKER.DRAIN_REQUESTED_AT.isNotNull()).as("drains");
 
   private static final Script PREAMBLE =
-      Script.of(
-          Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.flushesCommit(false))), StoreSql.READ);
+      Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.asyncCommit())), StoreSql.READ);
 
   /** Detects a failover and recovers from it. The recovery time grows with the backlog. */
   private static final Script CHECK_SERVER =

@@ -1,0 +1,79 @@
+package dev.handofffence.internal.sql;
+
+import static dev.handofffence.internal.sql.SessionSettings.ownSetting;
+import static dev.handofffence.internal.sql.SessionSettings.setLocally;
+import static dev.handofffence.internal.sql.SessionSettings.setting;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.select;
+
+import java.util.List;
+import java.util.Map;
+import org.jooq.Field;
+
+/**
+ * Transaction-local planner settings that make PostgreSQL use indexes. The server caches the plans
+ * of prepared statements. Without these settings, a plan that was cached while a table was small
+ * would keep scanning the whole table as it grows.
+ *
+ * <p>Add the fields to a SELECT list. They take effect with the next statement. In an application's
+ * transaction, the previous values must be saved and restored.
+ */
+public final class PlannerSql {
+
+  /** The prefix of the custom settings that hold the application's values. */
+  private static final String SAVED_PREFIX = "durable.callers_";
+
+  private static final String SAVED_SEQSCAN = SAVED_PREFIX + "seqscan";
+
+  private static final List<Map.Entry<String, String>> SETTINGS =
+      List.of(
+          Map.entry("plan_cache_mode", "force_generic_plan"),
+          Map.entry("enable_seqscan", "off"),
+          Map.entry("enable_bitmapscan", "off"),
+          Map.entry("enable_hashjoin", "off"),
+          Map.entry("enable_mergejoin", "off"),
+          Map.entry("enable_material", "off"),
+          Map.entry("enable_memoize", "off"),
+          // The cost penalty of a disabled scan would trigger parallel workers and JIT compilation.
+          Map.entry("max_parallel_workers_per_gather", "0"),
+          Map.entry("jit", "off"));
+
+  /** Forces index scans and nested loop joins until the transaction ends. */
+  public static final List<Field<String>> USE_INDEXES =
+      SETTINGS.stream().map(each -> setLocally(each.getKey(), inline(each.getValue()))).toList();
+
+  /** Saves the application's settings and then applies {@link #USE_INDEXES}. */
+  public static final Statement OVERRIDE =
+      Statement.of(select(copySettings("", SAVED_PREFIX)).select(USE_INDEXES));
+
+  /** Undoes {@link #OVERRIDE}. */
+  public static final Statement RESTORE = Statement.of(select(copySettings(SAVED_PREFIX, "")));
+
+  /**
+   * A cheaper form of {@link #OVERRIDE} that saves and disables only {@code enable_seqscan}. The
+   * following statements need an index condition for every table. Otherwise the planner assigns
+   * them a very high cost, which triggers JIT compilation.
+   */
+  public static final List<Field<String>> DISABLE_SEQSCAN =
+      List.of(
+          setLocally(SAVED_SEQSCAN, setting("enable_seqscan")),
+          setLocally("enable_seqscan", inline("off")));
+
+  /**
+   * Undoes {@link #DISABLE_SEQSCAN}. The statement that selects this field still avoids sequential
+   * scans, because it is planned before it is executed.
+   */
+  public static final Field<String> RESTORE_SEQSCAN =
+      setLocally("enable_seqscan", ownSetting(SAVED_SEQSCAN)).as("seqscan");
+
+  /** Makes the planner prefer an index that matches the ORDER BY, until the transaction ends. */
+  public static final Field<String> NO_SORT = setLocally("enable_sort", inline("off"));
+
+  private PlannerSql() {}
+
+  private static List<Field<String>> copySettings(String fromPrefix, String toPrefix) {
+    return SETTINGS.stream()
+        .map(each -> setLocally(toPrefix + each.getKey(), setting(fromPrefix + each.getKey())))
+        .toList();
+  }
+}
