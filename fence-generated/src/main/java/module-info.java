@@ -11,6 +11,8 @@ module dev.handofffence.generated {
       dev.handofffence;
   exports dev.handofffence.generated.enums to
       dev.handofffence;
+  exports dev.handofffence.generated.routines to
+      dev.handofffence;
   exports dev.handofffence.generated.tables to
       dev.handofffence;
   exports dev.handofffence.generated.tables.records to
