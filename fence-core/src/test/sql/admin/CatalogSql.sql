@@ -1,5 +1,5 @@
 -- CatalogSql.COLUMNS
-select c.relname as object, a.attname as column_name
+select c.relname || '.' || a.attname
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p', 'v')
   join pg_catalog.pg_attribute a
@@ -8,8 +8,8 @@ where n.nspname = 'durable'
 ;
 
 -- CatalogSql.DISABLED_PROTECTIONS
-select c.relname as object,
-  'row-level security is ' || case when c.relrowsecurity then 'forced on the owner' else 'disabled' end as note
+select c.relname || ': row-level security is '
+  || case when c.relrowsecurity then 'forced on the owner' else 'disabled' end
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p')
 where n.nspname = 'durable'
@@ -18,28 +18,18 @@ where n.nspname = 'durable'
               where a.attrelid = c.oid and a.attname = 'scope_key'
                 and not a.attisdropped)
 union all
-select c.relname, 'trigger ' || t.tgname || ' is disabled'
+select c.relname || ': trigger ' || t.tgname || ' is disabled'
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid
   join pg_catalog.pg_trigger t on t.tgrelid = c.oid
 where n.nspname = 'durable' and t.tgenabled = 'D'
 union all
-select c.relname, 'security_invoker is off'
+select c.relname || ': security_invoker is off'
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'v'
 where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'open_conflict', 'all_scopes', 'all_pauses',
                                                   'all_schedules', 'schedule_queue')
   and not exists (select from pg_catalog.pg_options_to_table(c.reloptions) o
                   where o.option_name = 'security_invoker' and o.option_value::boolean)
-order by 1, 2
-;
-
--- CatalogSql.SERVICE_GRANTS
-select g.service, g.object, coalesce(a.attname, '') as column_name, g.privilege
-from durable.service_grant g
-  join pg_catalog.pg_namespace n on n.nspname = 'durable'
-  left join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = g.object
-    and g.privilege in ('SELECT', 'INSERT', 'UPDATE')
-  left join pg_catalog.pg_attribute a on a.attrelid = c.oid and a.attnum > 0
-    and not a.attisdropped and coalesce(a.attname = any (g.columns), true)
+order by 1
 ;

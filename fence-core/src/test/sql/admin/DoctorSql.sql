@@ -4,31 +4,14 @@ from durable.open_conflict
 fetch next 1 rows only;
 
 -- DoctorSql.BACKEND
-select pg_backend_pid()::bigint as number;
+select pg_backend_pid()::bigint as pid;
 
 -- DoctorSql.CONNECTIONS
-select count(*) as number,
+select count(*) as used,
   current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint as max
 from pg_catalog.pg_stat_activity a
 where a.backend_type = 'client backend'
-;
-
--- DoctorSql.FOREIGN_LOCKS
-select distinct a.pid::bigint as number, a.usename::text as role_name,
-  coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
-from pg_catalog.pg_locks l
-  join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
-  cross join lateral (select (l.classid::bigint << 32) | l.objid::bigint) as k (key)
-  left join durable.all_scopes s on s.scope_key = k.key
-where l.locktype = 'advisory' and l.objsubid = 1 and l.granted
-  and (k.key = 7521414230330205697 or s.scope_key is not null)
-  and (a.state = 'idle' and a.state_change < now() - interval '1 second' and l.virtualtransaction like '%/0'
-    or not exists (select from pg_catalog.pg_roles r
-                   where pg_catalog.pg_has_role(a.usesysid, r.oid, 'MEMBER')
-                     and pg_catalog.has_schema_privilege(r.oid, 'durable', 'USAGE')))
-order by 1, 3
-limit 10
 ;
 
 -- DoctorSql.OLD_TRANSACTIONS
@@ -72,34 +55,8 @@ where (
 order by durable.worker.display_name
 fetch next 10 rows only;
 
--- DoctorSql.ROLES
-with services as (
-  select g.grantee as oid, a.attname::text as service
-  from pg_catalog.pg_namespace n
-    join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = 'service_role'
-    join pg_catalog.pg_attribute a on a.attrelid = c.oid
-    cross join lateral pg_catalog.aclexplode(a.attacl) as g
-  where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
-  union all
-  select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
-select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
-  current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
-from services s join pg_catalog.pg_roles r on r.oid = s.oid
-order by s.service, r.rolname
-;
-
--- DoctorSql.SERVER
-select s.name, s.setting
-from pg_catalog.pg_settings s
-where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
-union all
-select 'standby', 'on' where pg_is_in_recovery()
-union all
-select 'citus.recover_2pc_interval', 'off' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
-;
-
 -- DoctorSql.SETTINGS
-select s.name, coalesce(own.value,
+select current_database()::text as database, s.name, coalesce(own.value,
     case when s.source in ('default', 'configuration file', 'command line', 'override',
       'environment variable') then s.setting else s.boot_val end) as setting
 from pg_catalog.pg_settings s
@@ -116,4 +73,30 @@ from pg_catalog.pg_settings s
 where s.name in ('lock_timeout', 'statement_timeout',
   'idle_in_transaction_session_timeout', 'synchronous_commit',
   'default_transaction_isolation', 'default_transaction_read_only')
+;
+
+-- DoctorSql.UNEXPECTED_LOCKS
+select distinct a.pid::bigint as pid, a.usename::text as role_name,
+  coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
+from pg_catalog.pg_locks l
+  join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
+  cross join lateral (select (l.classid::bigint << 32) | l.objid::bigint) as k (key)
+  left join durable.all_scopes s on s.scope_key = k.key
+where l.locktype = 'advisory' and l.objsubid = 1 and l.granted
+  and (k.key = 7521414230330205697 or s.scope_key is not null)
+  and (a.state = 'idle' and a.state_change < now() - interval '1 second' and l.virtualtransaction like '%/0'
+    or not exists (select from pg_catalog.pg_roles r
+                   where pg_catalog.pg_has_role(a.usesysid, r.oid, 'MEMBER')
+                     and pg_catalog.has_schema_privilege(r.oid, 'durable', 'USAGE')))
+order by 1, 3
+limit 10
+;
+
+-- DoctorSql.UNSAFE_SERVER_SETTINGS
+select s.name from pg_catalog.pg_settings s
+where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
+union all
+select 'standby' where pg_is_in_recovery()
+union all
+select 'citus.recover_2pc_interval' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
 ;

@@ -1,5 +1,5 @@
 -- RoleSql.ATTRIBUTES
-select p.attribute as object
+select p.attribute
 from pg_catalog.pg_roles r
 cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
     ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
@@ -40,7 +40,7 @@ where pg_catalog.has_schema_privilege(:role::name, 'durable', p.privilege)
 ;
 
 -- RoleSql.MEMBERSHIPS
-select distinct r.rolname as object
+select distinct r.rolname
 from pg_catalog.pg_roles r
   cross join pg_catalog.pg_roles me
 where me.rolname = :role
@@ -70,8 +70,19 @@ where o.schema = 'durable' and me.rolname = :role
 order by 1
 ;
 
+-- RoleSql.REQUIRED_GRANTS
+select g.object, coalesce(a.attname, '') as column_name, g.privilege
+from durable.service_grant g
+  join pg_catalog.pg_namespace n on n.nspname = 'durable'
+  left join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = g.object
+    and g.privilege in ('SELECT', 'INSERT', 'UPDATE')
+  left join pg_catalog.pg_attribute a on a.attrelid = c.oid and a.attnum > 0
+    and not a.attisdropped and coalesce(a.attname = any (g.columns), true)
+where g.service = :service
+;
+
 -- RoleSql.SESSION_ATTRIBUTES
-select p.attribute as object
+select p.attribute
 from pg_catalog.pg_roles r
 cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
     ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)

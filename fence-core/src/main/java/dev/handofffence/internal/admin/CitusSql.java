@@ -5,7 +5,10 @@ import dev.handofffence.internal.sql.Statement;
 import javax.sql.DataSource;
 import org.jooq.impl.DSL;
 
-/** Configures a store whose database gained or lost Citus after the last migration. */
+/**
+ * Adapts the store to the presence or absence of the Citus extension. This runs on every
+ * deployment, because the extension may have been installed or removed since the last migration.
+ */
 final class CitusSql {
 
   private static final String OPERATION = "Configuring the store for Citus";
@@ -16,7 +19,6 @@ final class CitusSql {
   private CitusSql() {}
 
   static void configure(DataSource owner) {
-    OwnerConnection.runScript(
-        owner, OPERATION, connection -> RoundTrip.query(connection, CONFIGURE));
+    OwnerConnection.with(owner, OPERATION, connection -> RoundTrip.query(connection, CONFIGURE));
   }
 }

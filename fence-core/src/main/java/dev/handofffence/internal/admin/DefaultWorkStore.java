@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /** The implementation of {@link WorkStore}. */
@@ -61,12 +60,12 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public void declareSynchronousReplication(boolean synchronous) {
-    Replication.configure(dataSource, ReplicationSql.SET_SYNCHRONOUS, synchronous);
+    FailoverDetection.configure(dataSource, ReplicationSql.SET_SYNCHRONOUS, synchronous);
   }
 
   @Override
   public void useSentinel(boolean enabled) {
-    Replication.configure(dataSource, ReplicationSql.SET_SENTINEL, enabled);
+    FailoverDetection.configure(dataSource, ReplicationSql.SET_SENTINEL, enabled);
   }
 
   @Override
@@ -86,21 +85,14 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public List<Finding> check() {
-    List<Finding> schema = SchemaInspection.of(dataSource).findings();
-    return schema.isEmpty()
-        ? OwnerConnection.with(
-            dataSource,
-            "Checking the store",
-            connection ->
-                Stream.concat(
-                        RoleInspection.missingGrants(connection, roles.isPresent()).stream(),
-                        IntegritySql.findings(connection).stream())
-                    .toList())
-        : schema;
+    return OwnerConnection.with(
+        dataSource,
+        "Checking the store",
+        connection -> Doctor.check(connection, roles.isPresent()));
   }
 
   @Override
   public List<Finding> diagnose(Duration maxTransactionAge) {
-    return new Doctor(dataSource, maxTransactionAge, roles.isPresent()).findings();
+    return Doctor.diagnose(dataSource, roles.isPresent(), maxTransactionAge);
   }
 }

@@ -4,10 +4,11 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.ServiceRolesSql;
+import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +18,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
 
-/** Diagnoses a store, its roles and its server. An instance is used for one run. */
+/** Finds problems with a store, its roles and its server, and suggests a fix for each. */
 final class Doctor {
 
   /**
@@ -26,84 +27,104 @@ final class Doctor {
    */
   private static final int MIN_WORKER_CONNECTIONS = 6;
 
-  private static final String RUNTIME = "runtime";
-  private static final String OWNER = "owner";
+  /** The share of the server's connections that can be in use without causing a finding. */
+  private static final int MAX_CONNECTION_PERCENT = 90;
 
-  private final DataSource dataSource;
-  private final Duration maxTransactionAge;
+  private final Connection connection;
   private final boolean rolesExpected;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<Finding> findings;
 
-  Doctor(DataSource dataSource, Duration maxTransactionAge, boolean rolesExpected) {
+  private Doctor(Connection connection, boolean rolesExpected, List<Finding> findings) {
+    this.connection = connection;
     this.rolesExpected = rolesExpected;
-    this.dataSource = dataSource;
-    this.maxTransactionAge = maxTransactionAge;
+    this.findings = findings;
   }
 
   @FunctionalInterface
   private interface Check {
-    void run(Connection connection) throws SQLException;
+    void run() throws SQLException;
   }
 
-  List<Finding> findings() {
-    try {
-      runChecks();
-    } catch (FenceException e) {
-      if (e.problem() != Problem.TRANSACTION_REQUIRED) {
-        throw e;
-      }
-      add(String.valueOf(e.getMessage()), "Remove this setting from the JDBC URL or the pool.");
+  /**
+   * Implements {@code WorkStore.check}.
+   *
+   * @param rolesExpected whether the application has configured service roles
+   */
+  static List<Finding> check(Connection connection, boolean rolesExpected) throws SQLException {
+    List<Finding> findings = new ArrayList<>(SchemaInspection.of(connection).findings());
+    if (findings.isEmpty()) {
+      new Doctor(connection, rolesExpected, findings).checkGrants(ServiceRolesSql.find(connection));
+      findings.addAll(IntegritySql.findings(connection));
     }
     return List.copyOf(findings);
   }
 
-  private void runChecks() {
-    AutocommitConnection.withAnyIsolation(
-        dataSource,
-        "Diagnosing the store",
-        connection -> {
-          runIfPermitted(connection, this::checkServer);
-          runIfPermitted(connection, this::checkPooler);
-          runIfPermitted(connection, this::checkTransactions);
-          runIfPermitted(connection, this::checkConnections);
-          return connection;
-        });
-    List<Finding> schemaFindings = SchemaInspection.of(dataSource).findings();
-    findings.addAll(0, schemaFindings);
-    if (schemaFindings.isEmpty()) {
+  /** Implements {@code WorkStore.diagnose}. An unsupported connection setting becomes a finding. */
+  static List<Finding> diagnose(
+      DataSource source, boolean rolesExpected, Duration maxTransactionAge) {
+    String operation = "Diagnosing the store";
+    List<Finding> findings = new ArrayList<>();
+    try {
       AutocommitConnection.withAnyIsolation(
-          dataSource,
-          "Diagnosing the store",
-          connection -> {
-            runIfPermitted(connection, c -> findings.addAll(IntegritySql.findings(c)));
-            runIfPermitted(connection, this::checkLockHolders);
-            runIfPermitted(connection, this::checkRoles);
-            runIfPermitted(connection, this::checkEpoch);
-            runIfPermitted(connection, c -> Replication.diagnose(c, this::add));
-            runIfPermitted(connection, this::checkConflicts);
-            return connection;
-          });
+          source,
+          operation,
+          c -> new Doctor(c, rolesExpected, findings).diagnoseServer(maxTransactionAge));
+      return OwnerConnection.with(
+          source, operation, c -> new Doctor(c, rolesExpected, findings).diagnoseStore());
+    } catch (FenceException e) {
+      if (e.problem() != Problem.TRANSACTION_REQUIRED) {
+        throw e;
+      }
+      String fix = "Remove this setting from the JDBC URL or the pool.";
+      findings.add(new Finding(String.valueOf(e.getMessage()), fix));
+      return List.copyOf(findings);
     }
   }
 
-  /** Skips the check if the current role lacks the privileges for it. */
-  private static void runIfPermitted(Connection connection, Check check) throws SQLException {
-    try {
-      check.run(connection);
-    } catch (SQLException e) {
-      if (!OwnerConnection.isPermissionDenied(e)) {
-        throw e;
+  private List<Finding> diagnoseServer(Duration maxTransactionAge) throws SQLException {
+    return run(
+        this::checkServer,
+        this::checkPooler,
+        () -> checkTransactions(maxTransactionAge),
+        this::checkConnections);
+  }
+
+  private List<Finding> diagnoseStore() throws SQLException {
+    List<Finding> schemaFindings = SchemaInspection.of(connection).findings();
+    if (!schemaFindings.isEmpty()) {
+      findings.addAll(0, schemaFindings);
+      return List.copyOf(findings);
+    }
+    return run(
+        () -> findings.addAll(IntegritySql.findings(connection)),
+        this::checkLockHolders,
+        this::checkRoles,
+        this::checkEpoch,
+        () -> FailoverDetection.diagnose(connection, this::add),
+        this::checkConflicts);
+  }
+
+  /** Runs the checks for which the current role has privileges, and returns all findings so far. */
+  private List<Finding> run(Check... checks) throws SQLException {
+    for (Check check : checks) {
+      try {
+        check.run();
+      } catch (SQLException e) {
+        if (!OwnerConnection.isPermissionDenied(e)) {
+          throw e;
+        }
       }
     }
+    return List.copyOf(findings);
   }
 
   private void add(String message, String fix) {
     findings.add(new Finding(message, fix));
   }
 
-  private void checkServer(Connection connection) throws SQLException {
-    for (Row row : RoundTrip.query(connection, DoctorSql.SERVER)) {
-      String name = row.get(DoctorSql.NAME);
+  private void checkServer() throws SQLException {
+    for (String name :
+        CatalogSql.values(RoundTrip.query(connection, DoctorSql.UNSAFE_SERVER_SETTINGS))) {
       switch (name) {
         case "standby" ->
             add(
@@ -126,9 +147,9 @@ final class Doctor {
   }
 
   /** Detects a pooler by comparing the pid reported to the driver with the backend pid. */
-  private void checkPooler(Connection connection) throws SQLException {
+  private void checkPooler() throws SQLException {
     PGConnection driver = connection.unwrap(PGConnection.class);
-    long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.NUMBER);
+    long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.PID);
     if (driver.getBackendPID() != backendPid && driver.getPrepareThreshold() != 0) {
       add(
           "The connection goes through a pooler, and the driver uses server-side prepared statements.",
@@ -137,7 +158,7 @@ final class Doctor {
     }
   }
 
-  private void checkTransactions(Connection connection) throws SQLException {
+  private void checkTransactions(Duration maxTransactionAge) throws SQLException {
     Binds binds = new Binds().set(DoctorSql.MAX_AGE_SECONDS, maxTransactionAge.toSeconds());
     for (Row row : RoundTrip.query(connection, DoctorSql.OLD_TRANSACTIONS, binds)) {
       add(
@@ -147,9 +168,9 @@ final class Doctor {
     }
   }
 
-  private void checkLockHolders(Connection connection) throws SQLException {
-    for (Row row : RoundTrip.query(connection, DoctorSql.FOREIGN_LOCKS)) {
-      long pid = row.get(DoctorSql.NUMBER);
+  private void checkLockHolders() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.UNEXPECTED_LOCKS)) {
+      long pid = row.get(DoctorSql.PID);
       add(
           "Session %d of %s holds %s and can block the queue."
               .formatted(pid, row.get(DoctorSql.ROLE), row.get(DoctorSql.NAME)),
@@ -159,36 +180,53 @@ final class Doctor {
     }
   }
 
-  private void checkConnections(Connection connection) throws SQLException {
+  private void checkConnections() throws SQLException {
     Row row = RoundTrip.query(connection, DoctorSql.CONNECTIONS).get(0);
-    long used = row.get(DoctorSql.NUMBER);
+    long used = row.get(DoctorSql.USED);
     long max = row.get(DoctorSql.MAX);
-    if (10 * used > 9 * max) {
+    if (100 * used > MAX_CONNECTION_PERCENT * max) {
       add(
           "%d of %d server connections are in use.".formatted(used, max),
           "Reduce the connection pool sizes, or raise max_connections.");
     }
   }
 
-  private void checkRoles(Connection connection) throws SQLException {
-    findings.addAll(RoleInspection.missingGrants(connection, rolesExpected));
-    Rows roles = RoundTrip.query(connection, DoctorSql.ROLES);
-    boolean hasRestrictedRoles =
-        roles.stream().anyMatch(row -> row.get(DoctorSql.SERVICE).equals(RUNTIME));
-    for (Row row : roles) {
-      String service = row.get(DoctorSql.SERVICE);
-      String role = row.get(DoctorSql.ROLE);
-      if (!service.equals(OWNER)) {
-        findings.addAll(new RoleInspection(connection, service, role).excessPrivileges());
-      } else if (!hasRestrictedRoles && Boolean.TRUE.equals(row.get(DoctorSql.BYPASSES_RLS))) {
+  /** Reports missing service roles and privileges, unless the store uses only the owner role. */
+  private void checkGrants(List<Role> roles) throws SQLException {
+    List<String> services = roles.stream().map(Role::service).toList();
+    if (!rolesExpected && !services.contains("runtime") && !services.contains("operator")) {
+      return;
+    }
+    for (String service : List.of("runtime", "dispatcher", "operator")) {
+      if (!services.contains(service)) {
+        add(
+            "No role has the %s privileges.".formatted(service),
+            "Run WorkStore.roles(...).deploy() or db/roles/grant-roles.sql.");
+      }
+    }
+    for (Role role : roles) {
+      if (!role.is("owner")) {
+        new RoleInspection(connection, role, this::add).checkMissingPrivileges();
+      }
+    }
+  }
+
+  private void checkRoles() throws SQLException {
+    List<Role> roles = ServiceRolesSql.find(connection);
+    checkGrants(roles);
+    boolean hasServiceRoles = roles.stream().anyMatch(role -> role.is("runtime"));
+    for (Role role : roles) {
+      if (!role.is("owner")) {
+        new RoleInspection(connection, role, this::add).checkExcessPrivileges();
+      } else if (!hasServiceRoles && role.bypassesRls()) {
         add(
             "The only role, %s, has SUPERUSER or BYPASSRLS, which the library does not need."
-                .formatted(role),
+                .formatted(role.name()),
             "Run fence init to create restricted roles, or use an owner without SUPERUSER and BYPASSRLS.");
       }
-      if (service.equals(hasRestrictedRoles ? RUNTIME : OWNER)) {
-        findings.addAll(new SessionInspection(role, row.get(DoctorSql.NAME)).findings(connection));
-        checkConnectionLimit(role, row.get(DoctorSql.LIMIT));
+      if (role.is(hasServiceRoles ? "runtime" : "owner")) { // the role that runs the jobs
+        new SessionInspection(connection, role.name(), this::add).check();
+        checkConnectionLimit(role.name(), role.connectionLimit());
       }
     }
   }
@@ -202,7 +240,7 @@ final class Doctor {
     }
   }
 
-  private void checkConflicts(Connection connection) throws SQLException {
+  private void checkConflicts() throws SQLException {
     if (!RoundTrip.query(connection, DoctorSql.ANY_CONFLICT).isEmpty()) {
       add(
           "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
@@ -210,7 +248,7 @@ final class Doctor {
     }
   }
 
-  private void checkEpoch(Connection connection) throws SQLException {
+  private void checkEpoch() throws SQLException {
     for (Row row : RoundTrip.query(connection, DoctorSql.OLD_WORKERS)) {
       add(
           "Worker %s was started before the last epoch rotation and is locked out."

@@ -4,9 +4,9 @@ import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
@@ -19,47 +19,25 @@ import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** The queries behind {@link Doctor}. */
+/** The queries with which {@link Doctor} inspects the server, its sessions and the store. */
 final class DoctorSql {
 
-  static final Field<String> SERVICE = field(name("service"), SQLDataType.VARCHAR);
-  static final Field<String> ROLE = field(name("role_name"), SQLDataType.VARCHAR);
-  static final Field<Integer> LIMIT = field(name("connection_limit"), SQLDataType.INTEGER);
-  static final Field<Boolean> BYPASSES_RLS = field(name("bypasses_rls"), SQLDataType.BOOLEAN);
-  static final Field<String> NAME = field(name("name"), SQLDataType.VARCHAR);
-  static final Field<String> SETTING = field(name("setting"), SQLDataType.VARCHAR);
-  static final Field<Long> SECONDS = field(name("seconds"), SQLDataType.BIGINT);
-  static final Field<Long> NUMBER = field(name("number"), SQLDataType.BIGINT);
-  static final Field<Long> MAX = field(name("max"), SQLDataType.BIGINT);
+  static final Field<String> ROLE = named("role_name", SQLDataType.VARCHAR);
+  static final Field<String> DATABASE = named("database", SQLDataType.VARCHAR);
+  static final Field<String> NAME = named("name", SQLDataType.VARCHAR);
+  static final Field<String> SETTING = named("setting", SQLDataType.VARCHAR);
+  static final Field<Long> SECONDS = named("seconds", SQLDataType.BIGINT);
+  static final Field<Long> PID = named("pid", SQLDataType.BIGINT);
+  static final Field<Long> USED = named("used", SQLDataType.BIGINT);
+  static final Field<Long> MAX = named("max", SQLDataType.BIGINT);
   static final Param<Long> MAX_AGE_SECONDS = param("max_age_seconds", SQLDataType.BIGINT);
-
-  /** The schema owner and the restricted roles, as marked in {@code durable.service_role}. */
-  static final Statement ROLES =
-      Statement.ofRows(
-          resultQuery(
-                  """
-                  with services as (
-                    select g.grantee as oid, a.attname::text as service
-                    from pg_catalog.pg_namespace n
-                      join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = 'service_role'
-                      join pg_catalog.pg_attribute a on a.attrelid = c.oid
-                      cross join lateral pg_catalog.aclexplode(a.attacl) as g
-                    where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
-                    union all
-                    select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
-                  select s.service, r.rolname as role_name, r.rolconnlimit as connection_limit,
-                    current_database()::text as name, r.rolsuper or r.rolbypassrls as bypasses_rls
-                  from services s join pg_catalog.pg_roles r on r.oid = s.oid
-                  order by s.service, r.rolname
-                  """)
-              .coerce(SERVICE, ROLE, LIMIT, NAME, BYPASSES_RLS));
 
   /** The settings that a new session of {@link RoleSql#ROLE} gets in this database. */
   static final Statement SETTINGS =
       Statement.ofRows(
           resultQuery(
                   """
-                      select s.name, coalesce(own.value,
+                      select current_database()::text as database, s.name, coalesce(own.value,
                           case when s.source in ('default', 'configuration file', 'command line', 'override',
                             'environment variable') then s.setting else s.boot_val end) as setting
                       from pg_catalog.pg_settings s
@@ -78,7 +56,7 @@ final class DoctorSql {
                         'default_transaction_isolation', 'default_transaction_read_only')
                       """,
                   RoleSql.ROLE)
-              .coerce(NAME, SETTING));
+              .coerce(DATABASE, NAME, SETTING));
 
   /** Long transactions of other sessions in this database, including prepared transactions. */
   static final Statement OLD_TRANSACTIONS =
@@ -104,14 +82,15 @@ final class DoctorSql {
               .coerce(NAME, SECONDS));
 
   /**
-   * Epoch and scope locks that are held outside a transaction, or by a role without access to the
-   * schema.
+   * Finds sessions that hold the advisory lock of the epoch or a scope in a way that the library
+   * never does. Such a session is either outside a transaction (its virtual transaction ID ends in
+   * "/0"), or its role has no access to the schema.
    */
-  static final Statement FOREIGN_LOCKS =
+  static final Statement UNEXPECTED_LOCKS =
       Statement.ofRows(
           resultQuery(
                   """
-                  select distinct a.pid::bigint as number, a.usename::text as role_name,
+                  select distinct a.pid::bigint as pid, a.usename::text as role_name,
                     coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
                   from pg_catalog.pg_locks l
                     join pg_catalog.pg_stat_activity a on a.pid = l.pid and a.datname = current_database()
@@ -127,34 +106,35 @@ final class DoctorSql {
                   limit 10
                   """,
                   DSL.inline(StoreSql.EPOCH_LOCK_KEY))
-              .coerce(NUMBER, ROLE, NAME));
+              .coerce(PID, ROLE, NAME));
 
-  /** Server settings that risk lost commits or unbounded table growth. */
-  static final Statement SERVER =
-      Statement.ofRows(
-          resultQuery(
-                  """
-                  select s.name, s.setting
-                  from pg_catalog.pg_settings s
-                  where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
-                  union all
-                  select 'standby', 'on' where pg_is_in_recovery()
-                  union all
-                  select 'citus.recover_2pc_interval', 'off' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
-                  """)
-              .coerce(NAME, SETTING));
+  /**
+   * Names the server settings that can cause lost commits or unbounded table growth. Also returns
+   * "standby" if the server is a standby.
+   */
+  static final Statement UNSAFE_SERVER_SETTINGS =
+      CatalogSql.textQuery(
+          """
+          select s.name from pg_catalog.pg_settings s
+          where s.name in ('fsync', 'full_page_writes', 'autovacuum') and s.setting = 'off'
+          union all
+          select 'standby' where pg_is_in_recovery()
+          union all
+          select 'citus.recover_2pc_interval' where current_setting('citus.recover_2pc_interval', true) in ('-1', '0')
+          """);
 
+  /** The current number of client connections, and the maximum for ordinary roles. */
   static final Statement CONNECTIONS =
       Statement.ofRows(
           resultQuery(
                   """
-                  select count(*) as number,
+                  select count(*) as used,
                     current_setting('max_connections')::bigint
                       - current_setting('superuser_reserved_connections')::bigint as max
                   from pg_catalog.pg_stat_activity a
                   where a.backend_type = 'client backend'
                   """)
-              .coerce(NUMBER, MAX));
+              .coerce(USED, MAX));
 
   /** Workers of an earlier epoch that sent a heartbeat in the last minute. */
   static final Statement OLD_WORKERS =
@@ -185,8 +165,9 @@ final class DoctorSql {
 
   /** The backend pid of this session. */
   static final Statement BACKEND =
-      Statement.ofRows(resultQuery("select pg_backend_pid()::bigint as number").coerce(NUMBER));
+      Statement.ofRows(resultQuery("select pg_backend_pid()::bigint as pid").coerce(PID));
 
+  /** Returns a row if there is an unacknowledged conflict. */
   static final Statement ANY_CONFLICT =
       Statement.ofRows(select(OPEN_CONFLICT.WORK_ID).from(OPEN_CONFLICT).limit(inline(1)));
 

@@ -18,7 +18,10 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Finds partial copies, and schema changes that hide the queue from workers. */
+/**
+ * Checks the integrity of a store. It detects rows that are missing after an incomplete copy of the
+ * database, and schema changes that hide jobs from workers.
+ */
 public final class IntegritySql {
   private static final String FIX =
       "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/backups.md describes.";

@@ -38,7 +38,7 @@ final class Migration {
           throw SqlFailure.ofScript("Migrating the schema", sql);
         }
       }
-      // Compared by name, because the enum differs between Flyway versions.
+      // The error code is compared by name, because its enum differs between Flyway versions.
       if (String.valueOf(e.getErrorCode())
           .equals("NON_EMPTY_SCHEMA_WITHOUT_SCHEMA_HISTORY_TABLE")) {
         throw new FenceException(

@@ -63,8 +63,11 @@ record MigrationHistorySql(String schema, String table) {
   }
 
   private static Optional<MigrationHistorySql> find(Connection connection) throws SQLException {
-    // Read first: a concurrent deployment creates its history table before the store.
-    boolean storeExists = CatalogSql.columns(connection).contains("store.store_id");
+    // A concurrent deployment creates the history table first and the store second. Reading them
+    // in the opposite order ensures that a new store is never seen without its history table.
+    boolean storeExists =
+        CatalogSql.values(RoundTrip.query(connection, CatalogSql.COLUMNS))
+            .contains("store.store_id");
     List<MigrationHistorySql> candidates =
         RoundTrip.query(connection, CANDIDATES)
             .map(row -> new MigrationHistorySql(row.get(SCHEMA), row.get(TABLE)));

@@ -24,7 +24,10 @@ import org.jooq.impl.SQLDataType;
 final class ReplicationSql {
   static final Param<Boolean> ENABLED = param("enabled", SQLDataType.BOOLEAN);
 
-  /** Recovers first, so that a new setting cannot hide a failover that has already happened. */
+  /**
+   * Runs before a setting is changed. It detects and handles any failover that has already
+   * happened, so that the new setting cannot hide that failover.
+   */
   private static final Statement PREAMBLE =
       Statement.of(select(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK, ServerSql.CHECK));
 
@@ -37,7 +40,10 @@ final class ReplicationSql {
           Statement.of(update(SERVER).set(SERVER.USE_SENTINEL, ENABLED)),
           Statement.of(insertInto(SENTINEL).defaultValues().onConflictDoNothing()));
 
-  /** Any role can count the standbys, but their {@code sync_state} requires {@code pg_monitor}. */
+  /**
+   * Whether a physical standby is connected. The query does not read {@code sync_state}, because
+   * that column requires the {@code pg_monitor} role.
+   */
   static final Field<Boolean> HAS_STANDBYS =
       field(
               "exists (select from pg_catalog.pg_stat_replication r where r.pid not in"
@@ -48,6 +54,7 @@ final class ReplicationSql {
   static final Field<String> STANDBY_NAMES =
       SessionSettings.setting("synchronous_standby_names").as("standby_names");
 
+  /** The kind of a failover that has happened but has not been recorded yet, or null. */
   static final Field<String> PENDING_KIND =
       function(name("durable", "pending_failover"), SQLDataType.VARCHAR).as("pending_kind");
 

@@ -31,7 +31,8 @@ final class Retention {
   private final DataSource dataSource;
 
   /**
-   * The positions at which incomplete purges resume. Starting over could starve the last scopes.
+   * The position at which each incomplete purge resumes. If every call started from the beginning,
+   * a purge with a time limit might never reach the last scopes.
    */
   private final Map<RetentionPolicy, Cursor> cursors = new ConcurrentHashMap<>();
 
@@ -55,14 +56,17 @@ final class Retention {
     DONE
   }
 
+  /** The position of a purge. Jobs and keys are visited in order of scope key and job ID. */
   private record Cursor(Phase phase, long scopeKey, UUID workId) {
     static Cursor startOf(Phase phase) {
       return new Cursor(phase, Long.MIN_VALUE, MIN_ID);
     }
 
     /**
-     * A null {@code lastId} means the scope is done; a null {@code scope} means all scopes are
-     * done.
+     * Returns the position after a batch.
+     *
+     * @param scope the scope of the batch, or null if no scopes remain
+     * @param lastId the last job of the batch, or null if the scope has no more jobs
      */
     Cursor advance(@Nullable Long scope, @Nullable UUID lastId, Phase nextPhase) {
       if (scope != null && lastId != null) {
@@ -74,6 +78,7 @@ final class Retention {
     }
   }
 
+  /** One call of {@link #purge}, with its running totals. */
   private final class Purge {
     private final Connection connection;
     private final RetentionPolicy policy;

@@ -4,9 +4,9 @@ import static org.jooq.impl.DSL.currentUser;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.internal.jdbc.ServiceRolesSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -48,13 +48,8 @@ final class RoleGrantsSql {
   /** Returns the roles of the previous deployment; empty for a single-role store. */
   static Optional<DatabaseRoles> currentRoles(DataSource owner) {
     Map<String, String> names = new HashMap<>();
-    for (Row row :
-        OwnerConnection.with(
-            owner,
-            "Finding the roles",
-            connection -> RoundTrip.query(connection, DoctorSql.ROLES))) {
-      names.putIfAbsent(row.get(DoctorSql.SERVICE), row.get(DoctorSql.ROLE));
-    }
+    OwnerConnection.with(owner, "Finding the roles", ServiceRolesSql::find)
+        .forEach(role -> names.putIfAbsent(role.service(), role.name()));
     String runtime = names.get("runtime");
     String dispatcher = names.get("dispatcher");
     String operator = names.get("operator");
@@ -77,7 +72,7 @@ final class RoleGrantsSql {
             .set(RETENTION, roles.retention().orElse(""))
             .set(VIEWER, roles.viewer().orElse(""));
     Script script = Script.of(SET_ROLE_NAMES, Statement.ofText(readScript()));
-    OwnerConnection.runScript(
+    OwnerConnection.with(
         owner, OPERATION, connection -> RoundTrip.execute(connection, script, binds));
   }
 

@@ -1,9 +1,12 @@
 package dev.handofffence.internal.admin;
 
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.internal.sql.Statement;
+import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.QueryPart;
 import org.jooq.impl.DSL;
@@ -13,53 +16,63 @@ import org.jooq.impl.SQLDataType;
 final class RoleSql {
   static final Param<String> ROLE = param("role", SQLDataType.VARCHAR);
 
+  static final Param<String> SERVICE = param("service", SQLDataType.VARCHAR);
+  static final Field<String> OBJECT = field(name("object"), SQLDataType.VARCHAR);
+  static final Field<String> COLUMN = field(name("column_name"), SQLDataType.VARCHAR);
+  static final Field<String> PRIVILEGE = field(name("privilege"), SQLDataType.VARCHAR);
+
+  /** The role's privileged attributes, such as SUPERUSER. */
   static final Statement ATTRIBUTES = attributes(ROLE);
 
-  /** Includes the session role, because {@code RESET ROLE} returns to it. */
+  /**
+   * The privileged attributes of the current role and of the role that logged in. The second role
+   * matters because a session can return to it with {@code RESET ROLE}.
+   */
   static final Statement SESSION_ATTRIBUTES = attributes(DSL.sql("current_user, session_user"));
 
+  /** The privileged roles, such as the schema owner, of which the role is a member. */
   static final Statement MEMBERSHIPS =
-      Statement.ofRows(
-          resultQuery(
-                  """
-                  select distinct r.rolname as object
-                  from pg_catalog.pg_roles r
-                    cross join pg_catalog.pg_roles me
-                  where me.rolname = {0}
-                    and r.rolname <> {0}
-                    and (r.rolsuper or r.rolbypassrls
-                      or r.rolname in ('pg_read_all_data', 'pg_write_all_data')
-                      or r.oid in (select n.nspowner from pg_catalog.pg_namespace n where n.nspname = 'durable'))
-                    and not me.rolsuper
-                    and pg_catalog.pg_has_role(me.oid, r.oid, 'MEMBER')
-                  order by 1
-                  """,
-                  ROLE)
-              .coerce(CatalogSql.OBJECT));
+      CatalogSql.textQuery(
+          """
+          select distinct r.rolname
+          from pg_catalog.pg_roles r
+            cross join pg_catalog.pg_roles me
+          where me.rolname = {0}
+            and r.rolname <> {0}
+            and (r.rolsuper or r.rolbypassrls
+              or r.rolname in ('pg_read_all_data', 'pg_write_all_data')
+              or r.oid in (select n.nspowner from pg_catalog.pg_namespace n where n.nspname = 'durable'))
+            and not me.rolsuper
+            and pg_catalog.pg_has_role(me.oid, r.oid, 'MEMBER')
+          order by 1
+          """,
+          ROLE);
 
+  /** The objects of the store that the role owns. */
   static final Statement OWNED =
-      Statement.ofRows(
-          resultQuery(
-                  """
-                  select o.object
-                  from (select n.nspname, n.nspowner, 'schema ' || n.nspname
-                        from pg_catalog.pg_namespace n
-                        union all
-                        select n.nspname, c.relowner, c.relname
-                        from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
-                        where c.relkind <> 'i'
-                        union all
-                        select n.nspname, p.proowner, p.proname
-                        from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
-                       ) as o (schema, owner, object)
-                    join pg_catalog.pg_roles me on me.oid = o.owner
-                  where o.schema = 'durable' and me.rolname = {0}
-                  order by 1
-                  """,
-                  ROLE)
-              .coerce(CatalogSql.OBJECT));
+      CatalogSql.textQuery(
+          """
+          select o.object
+          from (select n.nspname, n.nspowner, 'schema ' || n.nspname
+                from pg_catalog.pg_namespace n
+                union all
+                select n.nspname, c.relowner, c.relname
+                from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+                where c.relkind <> 'i'
+                union all
+                select n.nspname, p.proowner, p.proname
+                from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
+               ) as o (schema, owner, object)
+            join pg_catalog.pg_roles me on me.oid = o.owner
+          where o.schema = 'durable' and me.rolname = {0}
+          order by 1
+          """,
+          ROLE);
 
-  /** Effective privileges, inherited ones included; table privileges have no column. */
+  /**
+   * The role's privileges, including inherited ones. The column name is empty for a privilege on a
+   * whole object.
+   */
   static final Statement GRANTS =
       Statement.ofRows(
           resultQuery(
@@ -95,22 +108,40 @@ final class RoleSql {
                   where pg_catalog.has_schema_privilege({0}::name, 'durable', p.privilege)
                   """,
                   ROLE)
-              .coerce(CatalogSql.OBJECT, CatalogSql.COLUMN, CatalogSql.PRIVILEGE));
+              .coerce(OBJECT, COLUMN, PRIVILEGE));
+
+  /**
+   * The privileges that a service, such as "runtime", needs. Has the same columns as {@link
+   * #GRANTS}.
+   */
+  static final Statement REQUIRED_GRANTS =
+      Statement.ofRows(
+          resultQuery(
+                  """
+                  select g.object, coalesce(a.attname, '') as column_name, g.privilege
+                  from durable.service_grant g
+                    join pg_catalog.pg_namespace n on n.nspname = 'durable'
+                    left join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relname = g.object
+                      and g.privilege in ('SELECT', 'INSERT', 'UPDATE')
+                    left join pg_catalog.pg_attribute a on a.attrelid = c.oid and a.attnum > 0
+                      and not a.attisdropped and coalesce(a.attname = any (g.columns), true)
+                  where g.service = {0}
+                  """,
+                  SERVICE)
+              .coerce(OBJECT, COLUMN, PRIVILEGE));
 
   private RoleSql() {}
 
   private static Statement attributes(QueryPart roleNames) {
-    return Statement.ofRows(
-        resultQuery(
-                """
-                select p.attribute as object
-                from pg_catalog.pg_roles r
-                cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
-                    ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
-                where r.rolname in ({0}) and p.enabled
-                order by 1
-                """,
-                roleNames)
-            .coerce(CatalogSql.OBJECT));
+    return CatalogSql.textQuery(
+        """
+        select p.attribute
+        from pg_catalog.pg_roles r
+        cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
+            ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
+        where r.rolname in ({0}) and p.enabled
+        order by 1
+        """,
+        roleNames);
   }
 }

@@ -32,30 +32,27 @@ record SchemaInspection(
     return OwnerConnection.with(owner, "Inspecting the schema", SchemaInspection::of);
   }
 
-  private static SchemaInspection of(Connection connection) throws SQLException {
-    Set<String> columns = CatalogSql.columns(connection);
+  static SchemaInspection of(Connection connection) throws SQLException {
+    Set<String> columns =
+        Set.copyOf(CatalogSql.values(RoundTrip.query(connection, CatalogSql.COLUMNS)));
     if (tables().noneMatch(table -> hasTable(columns, table))) {
       return unreadable(Problem.SCHEMA_MISSING, List.of());
     }
-    List<String> details = new ArrayList<>(missing(columns));
+    List<String> details = new ArrayList<>();
+    tables().flatMap(table -> missing(columns, table)).forEach(details::add);
     if (details.stream().anyMatch(detail -> detail.startsWith("store"))) {
       return unreadable(Problem.SCHEMA_INCONSISTENT, details);
     }
-    details.addAll(
-        RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)
-            .map(row -> row.get(CatalogSql.OBJECT) + ": " + row.get(CatalogSql.NOTE)));
+    details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
     StoreRecord store = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
     if (store == null) {
       return unreadable(Problem.SCHEMA_INCONSISTENT, List.of("store: the row is missing"));
     }
     // A version mismatch takes precedence, because it explains missing objects.
-    Optional<Problem> problem =
-        StoreCheck.schemaProblem(store)
-            .or(
-                () ->
-                    details.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(Problem.SCHEMA_INCONSISTENT));
+    Optional<Problem> problem = StoreCheck.schemaProblem(store);
+    if (problem.isEmpty() && !details.isEmpty()) {
+      problem = Optional.of(Problem.SCHEMA_INCONSISTENT);
+    }
     return new SchemaInspection(Optional.of(store), problem, details);
   }
 
@@ -79,10 +76,6 @@ record SchemaInspection(
     return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
   }
 
-  private static List<String> missing(Set<String> columns) {
-    return tables().flatMap(table -> missing(columns, table)).toList();
-  }
-
   private static Stream<String> missing(Set<String> columns, Table<?> table) {
     if (!hasTable(columns, table)) {
       String kind = table.getTableType().isView() ? "view" : "table";
@@ -97,7 +90,10 @@ record SchemaInspection(
     return columns.stream().anyMatch(column -> column.startsWith(table.getName() + "."));
   }
 
-  /** Excludes table-valued functions, which jOOQ also lists as tables. */
+  /**
+   * Returns the expected tables and views. jOOQ also lists table-valued functions, which are
+   * skipped.
+   */
   private static Stream<Table<?>> tables() {
     return Durable.DURABLE.getTables().stream()
         .filter(table -> table.getTableType().isTable() || table.getTableType().isView());

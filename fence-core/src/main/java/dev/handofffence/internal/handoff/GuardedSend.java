@@ -12,7 +12,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.TransactionRunner;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkExit;
-import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -198,7 +198,7 @@ public final class GuardedSend<T, R> implements Handoff<T, R> {
         };
     InvocationFence fence = attempt.invocation.internalFence();
     TransactionOwner owner =
-        attempt.transactions instanceof OwnTransactions
+        attempt.transactions instanceof DefaultTransactionRunner
             ? TransactionOwner.LIBRARY
             : TransactionOwner.FRAMEWORK;
     return attempt.transactions.inNewTransaction(

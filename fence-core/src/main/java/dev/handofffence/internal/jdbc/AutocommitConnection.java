@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class AutocommitConnection {
 
   /** The minimum supported PostgreSQL major version. */
-  public static final int OLDEST_SERVER = 16;
+  private static final int MIN_SERVER_VERSION = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(AutocommitConnection.class);
 
@@ -25,7 +25,7 @@ public final class AutocommitConnection {
   /**
    * Runs a function with a borrowed connection, then restores and closes the connection.
    *
-   * @param operation the subject of error messages
+   * @param operation names the operation in error messages, such as "Rotating the epoch"
    * @throws FenceException DUR101 if the isolation level is not READ COMMITTED or a driver option
    *     is unsupported; DUR103 if the connection fails or the server is too old
    * @throws org.jooq.exception.DataAccessException for any other database error
@@ -35,23 +35,21 @@ public final class AutocommitConnection {
         source,
         operation,
         connection -> {
-          if (!IsolationLevel.isReadCommitted(connection)) {
-            throw CallersTransaction.required("the isolation level is not read committed");
-          }
+          ConnectionModes.requireReadCommitted(connection, CallersTransaction::required);
           return action.apply(connection);
         });
   }
 
   /**
-   * Like {@link #with}, but saves the round trip that checks the isolation level. Use it for
-   * statements that check it themselves or do not depend on it.
+   * Like {@link #with}, but saves the round trip that checks the isolation level. Use this method
+   * if the statements work at any level or check the level themselves.
    */
   public static <T> T withAnyIsolation(DataSource source, String operation, SqlFunction<T> action) {
     Connection connection = open(source);
     boolean isAutocommit = true;
     try {
       requireSupportedServer(connection);
-      CallersTransaction.requireSupportedModes(connection);
+      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::required);
       isAutocommit = connection.getAutoCommit();
       if (!isAutocommit) {
         requireNoPendingWrites(connection);
@@ -72,9 +70,10 @@ public final class AutocommitConnection {
   }
 
   /**
-   * A transaction-aware data source returns the application's connection, and enabling autocommit
-   * would commit its transaction. An open transaction alone proves nothing, because pools leave one
-   * behind when they initialize a connection.
+   * Rejects a connection that has uncommitted writes. A transaction-aware data source can return
+   * the application's current connection, and enabling autocommit would commit those writes. An
+   * open transaction without writes is allowed, because some pools leave one open when they
+   * initialize a connection.
    */
   private static void requireNoPendingWrites(Connection connection) throws SQLException {
     if (connection.isWrapperFor(BaseConnection.class)
@@ -86,10 +85,11 @@ public final class AutocommitConnection {
     }
   }
 
+  /** Translates a failure. If the wrong role was used, the message names the correct roles. */
   private static RuntimeException failure(
       Connection connection, String operation, SQLException failure) {
     return FailureKind.of(failure) == FailureKind.NOT_GRANTED
-        ? GrantedRolesSql.describeServiceRoles(connection)
+        ? ServiceRolesSql.describeServiceRoles(connection)
             .<RuntimeException>map(roles -> SqlFailure.ofUnknownRole(operation, roles, failure))
             .orElseGet(() -> SqlFailure.ofStatement(operation, failure))
         : SqlFailure.ofStatement(operation, failure);
@@ -110,23 +110,23 @@ public final class AutocommitConnection {
           Problem.UNSUPPORTED_DATABASE, "the DataSource connects to " + product);
     }
     int major = connection.getMetaData().getDatabaseMajorVersion();
-    if (major < OLDEST_SERVER) {
+    if (major < MIN_SERVER_VERSION) {
       throw new FenceException(
           Problem.STORE_UNAVAILABLE,
-          "the server is PostgreSQL " + major + "; " + OLDEST_SERVER + " or newer is needed");
+          "the server is PostgreSQL " + major + "; " + MIN_SERVER_VERSION + " or newer is needed");
     }
   }
 
-  /** Some pools do not reset autocommit for the next borrower. */
+  /** Disables autocommit again, because some pools do not reset it for the next borrower. */
   private static void restoreManualCommit(Connection connection) {
     try {
       connection.setAutoCommit(false);
     } catch (SQLException e) {
-      LOG.debug("The connection is broken, and its pool discards it", e);
+      LOG.debug("Could not restore the autocommit setting of a broken connection", e);
     }
   }
 
-  /** A failure to close is only logged, because the transaction has already completed. */
+  /** Closes the connection. A failure is only logged, because the transaction has completed. */
   private static void close(Connection connection) {
     try {
       connection.close();

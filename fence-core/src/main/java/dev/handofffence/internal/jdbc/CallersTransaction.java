@@ -5,12 +5,11 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Optional;
 import org.jooq.Configuration;
 import org.jooq.ConnectionProvider;
 import org.postgresql.PGConnection;
 
-/** Access to a transaction that the caller manages. */
+/** Obtains and validates the connection of a transaction that the application manages. */
 public final class CallersTransaction {
 
   private CallersTransaction() {}
@@ -30,8 +29,9 @@ public final class CallersTransaction {
   }
 
   /**
-   * Returns whether a configuration always provides the acquired connection. A plain pool provides
-   * a different one each time, which belongs to no transaction.
+   * Returns whether a jOOQ configuration is bound to the connection that was acquired from it.
+   * Inside a transaction, a second request returns the same connection. Outside a transaction, the
+   * pool returns a different one.
    */
   public static boolean isPinned(Configuration configuration, Connection acquired)
       throws SQLException {
@@ -61,21 +61,13 @@ public final class CallersTransaction {
       if (connection.getAutoCommit()) {
         throw required("the connection is in autocommit mode");
       }
-      requireSupportedModes(connection);
+      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::required);
     } catch (SQLException e) {
       throw SqlFailure.ofStatement("Checking the transaction", e);
     }
   }
 
-  /** Throws DUR101 if a driver option is unsupported. */
-  static void requireSupportedModes(Connection connection) throws SQLException {
-    Optional<String> unsupported = DriverModes.unsupported(connection);
-    if (unsupported.isPresent()) {
-      throw required(unsupported.get());
-    }
-  }
-
-  /** Creates a DUR101 exception. */
+  /** Creates the exception for a missing or unsuitable transaction (DUR101). */
   public static FenceException required(String detail) {
     return new FenceException(Problem.TRANSACTION_REQUIRED, detail);
   }

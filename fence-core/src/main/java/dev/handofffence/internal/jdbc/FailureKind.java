@@ -4,7 +4,6 @@ import dev.handofffence.Problem;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +22,6 @@ public enum FailureKind {
 
   /** Guards against cyclic cause chains. */
   private static final int MAX_CAUSE_DEPTH = 20;
-
-  private static final Set<String> UNAVAILABLE_STATES =
-      Set.of(
-          "25006", "53300", "53400", "57P01", "57P02", "57P03", "57P05", "3D000", "28000", "28P01");
-  private static final Set<String> BUSY_STATES = Set.of("55P03", "40P01", "40001", "57014");
 
   private final @Nullable Problem problem;
 
@@ -55,14 +49,14 @@ public enum FailureKind {
   }
 
   /**
-   * Returns whether one row may have caused the batch to fail. If so, the other rows can be
-   * retried.
+   * Returns whether a single row can cause this kind of failure in a batch. If so, the other rows
+   * of the batch may succeed when they are retried separately.
    */
   public boolean mayConcernOneRow() {
     return this == NOT_GRANTED || this == OTHER;
   }
 
-  boolean lostConnection() {
+  boolean mayHaveBrokenConnection() {
     return this == UNAVAILABLE || this == OTHER;
   }
 
@@ -71,13 +65,16 @@ public enum FailureKind {
     if (state == null) {
       // Connection pools give their own timeouts no SQLSTATE.
       return failure instanceof SQLTransientException ? UNAVAILABLE : OTHER;
-    } else if (state.startsWith("08") || UNAVAILABLE_STATES.contains(state)) {
-      return UNAVAILABLE;
-    } else if (state.equals("42P01") || state.equals("3F000") || state.equals("42883")) {
-      return SCHEMA_MISSING;
-    } else if (state.equals("42501")) {
-      return NOT_GRANTED;
     }
-    return BUSY_STATES.contains(state) ? BUSY : OTHER;
+    return switch (state) {
+      case "25006" -> UNAVAILABLE; // read-only, as on a standby
+      case "53300", "53400" -> UNAVAILABLE; // too many connections, or another server limit
+      case "57P01", "57P02", "57P03", "57P05" -> UNAVAILABLE; // session terminated or refused
+      case "3D000", "28000", "28P01" -> UNAVAILABLE; // wrong database, role or password
+      case "3F000", "42P01", "42883" -> SCHEMA_MISSING; // undefined schema, table or function
+      case "42501" -> NOT_GRANTED;
+      case "55P03", "40P01", "40001", "57014" -> BUSY;
+      default -> state.startsWith("08") ? UNAVAILABLE : OTHER; // class 08 is connection errors
+    };
   }
 }

@@ -3,7 +3,7 @@ package dev.handofffence.internal.jdbc;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** A function of a JDBC connection. */
+/** A function that uses a JDBC connection and may throw {@link SQLException}. */
 @FunctionalInterface
 public interface SqlFunction<T> {
 

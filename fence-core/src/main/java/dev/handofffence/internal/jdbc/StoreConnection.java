@@ -14,19 +14,26 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * A connection that a worker holds until it is closed, so that an exhausted pool cannot block its
- * use. It is replaced after a failure. An unsupported isolation level or driver option causes
- * DUR101. Thread-safe: round trips run one at a time, in arrival order.
+ * A long-lived connection of a worker. The worker keeps it between statements, so that it can reach
+ * the database even when the pool is exhausted. A broken connection is replaced on the next use.
+ *
+ * <p>Connecting fails with DUR101 if the isolation level or a driver option is unsupported.
+ * Thread-safe: round trips run one at a time, in arrival order.
  */
 public final class StoreConnection implements AutoCloseable {
 
-  /** Without a timeout, a half-open socket would block indefinitely. */
+  /**
+   * The default time to wait for a response. A half-open socket would otherwise block indefinitely.
+   */
   private static final Duration NETWORK_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Firewalls and load balancers silently drop connections after a few idle minutes. */
-  private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  /**
+   * The idle time after which {@link #open} validates the connection. Firewalls and load balancers
+   * silently drop connections after a few idle minutes.
+   */
+  private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private static final String CANNOT_CONNECT = "08001";
 
@@ -47,23 +54,22 @@ public final class StoreConnection implements AutoCloseable {
     this.clock = clock;
   }
 
-  /** Opens the connection if necessary. Validates it after an idle minute, which keeps it alive. */
+  /**
+   * Opens the connection if necessary. An idle connection is validated, which also serves as a
+   * keepalive, and is replaced if it is broken.
+   */
   public void open() throws SQLException {
     lock.lock();
     try {
-      openAndValidate();
+      Connection current = getOrConnect();
+      if (clock.getAsLong() - lastUsedAt > MAX_IDLE_NANOS
+          && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
+        abort(current);
+        close();
+        getOrConnect();
+      }
     } finally {
       lock.unlock();
-    }
-  }
-
-  private void openAndValidate() throws SQLException {
-    Connection current = getOrConnect();
-    if (clock.getAsLong() - lastUsedAt > IDLE_NANOS
-        && !inOneRoundTrip(VALIDATION_TIMEOUT, c -> c.isValid(0))) {
-      abort(current);
-      close();
-      getOrConnect();
     }
   }
 
@@ -86,7 +92,10 @@ public final class StoreConnection implements AutoCloseable {
     }
   }
 
-  /** Runs one round trip, unless the connection is closed or stays in use for {@code timeout}. */
+  /**
+   * Runs one round trip if the connection is open and becomes free within the timeout. Otherwise
+   * returns empty.
+   */
   public <T> Optional<T> ifAvailable(Duration timeout, SqlFunction<T> statements)
       throws SQLException {
     if (!isOpen() || !Threads.tryLock(lock, timeout)) {
@@ -100,8 +109,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Runs one round trip on a shared connection. If this call opens the connection, it also closes
-   * it.
+   * Runs one round trip for a component that does not own this connection. If the connection was
+   * closed before the call, it is closed again afterward.
    */
   @SuppressWarnings("try") // the resource is only closed
   public <T> T borrow(SqlFunction<T> statements) throws SQLException {
@@ -120,7 +129,7 @@ public final class StoreConnection implements AutoCloseable {
       current.setNetworkTimeout(Runnable::run, Math.toIntExact(Math.max(1, timeout.toMillis())));
       return statements.apply(current);
     } catch (SQLException | RuntimeException failure) {
-      if (FailureKind.of(failure).lostConnection()) {
+      if (FailureKind.of(failure).mayHaveBrokenConnection()) {
         close();
       }
       throw failure;
@@ -132,8 +141,8 @@ public final class StoreConnection implements AutoCloseable {
   }
 
   /**
-   * Aborts a connection after an {@link Error}, so that the next borrower cannot receive unread
-   * responses.
+   * Closes the physical connection so that the pool cannot reuse it. This is necessary after an
+   * {@link Error}, which can leave unread responses on the socket.
    */
   static void abort(Connection connection) {
     try {
@@ -147,14 +156,13 @@ public final class StoreConnection implements AutoCloseable {
   public static void terminate(Connection connection) {
     try (connection) {
       try {
-        connection
-            .unwrap(PGConnection.class)
-            .cancelQuery(); // a blocked backend does not detect a closed socket
+        // Cancel first, because a backend that waits for a lock does not notice a closed socket.
+        connection.unwrap(PGConnection.class).cancelQuery();
       } finally {
         abort(connection);
       }
     } catch (SQLException | RuntimeException e) {
-      // Pools fail to reset an aborted connection, and discard it.
+      // Expected: the pool cannot reset an aborted connection, so it discards the connection.
     }
   }
 
@@ -175,42 +183,31 @@ public final class StoreConnection implements AutoCloseable {
 
   private Connection getOrConnect() throws SQLException {
     Connection current = connection;
-    if (current == null) {
-      current = requireUsable(connect());
-      lastUsedAt = clock.getAsLong();
-      connection = current;
+    if (current != null) {
+      return current;
     }
-    return current;
-  }
-
-  private Connection requireUsable(Connection opened) throws SQLException {
-    boolean isUsable = false;
+    Connection opened = connect();
     try {
       wasAutoCommit = opened.getAutoCommit();
       originalNetworkTimeout = opened.getNetworkTimeout();
       opened.setNetworkTimeout(Runnable::run, Math.toIntExact(NETWORK_TIMEOUT.toMillis()));
-      opened.setAutoCommit(true); // reading the isolation level would begin a transaction
-      requireSupported(opened);
-      isUsable = true;
-    } finally {
-      if (!isUsable) {
-        restoreAndClose(opened);
-      }
+      opened.setAutoCommit(true); // otherwise, reading the isolation level begins a transaction
+      ConnectionModes.requireSupportedDriver(opened, StoreConnection::unsupported);
+      ConnectionModes.requireReadCommitted(opened, StoreConnection::unsupported);
+    } catch (SQLException | RuntimeException | Error e) {
+      restoreAndClose(opened);
+      throw e;
     }
+    lastUsedAt = clock.getAsLong();
+    connection = opened;
     return opened;
   }
 
-  private static void requireSupported(Connection opened) throws SQLException {
-    Optional<String> unsupported = DriverModes.unsupported(opened);
-    if (unsupported.isEmpty() && !IsolationLevel.isReadCommitted(opened)) {
-      unsupported = Optional.of("the isolation level is not read committed");
-    }
-    if (unsupported.isPresent()) {
-      throw new UnusableStoreException(Problem.TRANSACTION_REQUIRED, unsupported.get());
-    }
+  private static UnusableStoreException unsupported(String detail) {
+    return new UnusableStoreException(Problem.TRANSACTION_REQUIRED, detail);
   }
 
-  /** Pools throw unchecked exceptions when they fail to start. */
+  /** Obtains a connection. Converts the unchecked exception of a pool that fails to start. */
   private Connection connect() throws SQLException {
     try {
       return source.getConnection();

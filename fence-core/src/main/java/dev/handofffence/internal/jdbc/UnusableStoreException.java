@@ -5,7 +5,10 @@ import java.io.Serial;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Thrown when this runtime must not use the store. Nothing was changed. */
+/**
+ * Thrown when a worker must not use the store, for example because the epoch was rotated or the
+ * schema version is incompatible. The failed operation has changed nothing.
+ */
 public final class UnusableStoreException extends RuntimeException {
 
   @Serial private static final long serialVersionUID = 1L;

@@ -7,7 +7,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.handoff.Endpoint;
 import dev.handofffence.internal.handoff.FenceSettings;
 import dev.handofffence.internal.handoff.HandoffTimeouts;
-import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import dev.handofffence.internal.store.ActiveStore;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.validation.Arguments;
@@ -40,7 +40,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   public QueueBuilder(DataSource database) {
     this.database = Objects.requireNonNull(database, "database");
-    this.transactions = new OwnTransactions(database);
+    this.transactions = new DefaultTransactionRunner(database);
   }
 
   @Override

@@ -8,7 +8,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Attempted;
 import dev.handofffence.fixture.DurableDatabase;
-import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
@@ -139,7 +139,7 @@ class HandoffCommitTest {
     DataSource proxied = proxied(options);
     return application.attempt(
         WorkQueue.builder(application.store.database.runtime())
-            .transactions(new OwnTransactions(proxied))
+            .transactions(new DefaultTransactionRunner(proxied))
             .allowEndpoint(((PGSimpleDataSource) proxied).getUrl())
             .build(),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),

@@ -14,7 +14,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -145,7 +145,7 @@ class HandoffTimeoutsTest {
         .transactions(
             framework
                 ? session::transactionResult
-                : new OwnTransactions(new SingleConnectionDataSource(connection, true)));
+                : new DefaultTransactionRunner(new SingleConnectionDataSource(connection, true)));
   }
 
   private static Attempted attempt(WorkQueue.Builder queue, Body<String, String> body) {

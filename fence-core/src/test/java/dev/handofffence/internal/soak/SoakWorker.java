@@ -8,7 +8,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ProviderClient;
-import dev.handofffence.internal.jdbc.OwnTransactions;
+import dev.handofffence.internal.jdbc.DefaultTransactionRunner;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -90,7 +90,7 @@ final class SoakWorker {
   /** Half of the workers leave the transactions to the library, as most users do. */
   private TransactionRunner transactions(DataSource application) {
     return seed % 2 == 0
-        ? new OwnTransactions(application)
+        ? new DefaultTransactionRunner(application)
         : DSL.using(application, SQLDialect.POSTGRES)::transactionResult;
   }
 

@@ -7,12 +7,16 @@ import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
 import org.jooq.impl.DefaultConfiguration;
 
-/** The default transaction runner. It has no commit listeners, so the fence can send the commit. */
-public final class OwnTransactions implements TransactionRunner {
+/**
+ * Runs jOOQ transactions on a data source, for applications that configure no runner of their own.
+ * Unlike a transaction manager, this runner executes no application code at commit time. The fence
+ * can therefore send the COMMIT in the same round trip as its final checks.
+ */
+public final class DefaultTransactionRunner implements TransactionRunner {
 
   private final DSLContext database;
 
-  public OwnTransactions(DataSource database) {
+  public DefaultTransactionRunner(DataSource database) {
     this.database = new DefaultConfiguration().set(database).set(SQLDialect.POSTGRES).dsl();
   }
 
