@@ -1,11 +1,11 @@
--- FiringSql.ADVANCE[0]
+-- FiringSql.ADVANCE
 update durable.schedule
 set
-  next_at = pg_catalog.to_timestamp(cast(:next_at as double precision)),
+  next_at = cast(:next_at as timestamp with time zone),
   next_label = :next_label,
   due_at = greatest(
     pg_catalog.clock_timestamp(),
-    (pg_catalog.to_timestamp(cast(:next_at as double precision)) - durable.schedule.clock_offset)
+    (cast(:next_at as timestamp with time zone) - durable.schedule.clock_offset)
   ),
   error = null
 where (
@@ -108,6 +108,20 @@ select
 
 -- FiringSql.LOCK[1]: FiringSql.DUE
 
+-- FiringSql.MARK_IF_REPEATED
+select durable.mark_repeated_run(
+  :scope_key,
+  cast(:work_id as uuid),
+  (
+    select (cast(:planned_at as timestamp with time zone) - durable.schedule.clock_offset)
+    from durable.schedule
+    where (
+      durable.schedule.scope_key = :scope_key
+      and durable.schedule.name = :name
+    )
+  )
+);
+
 -- FiringSql.POLL
 select
   durable.schedule_queue.scope_key,
@@ -154,7 +168,7 @@ select
 
 -- FiringSql.POLL_BY_INDEX[1]: FiringSql.POLL
 
--- FiringSql.POSTPONE[0]
+-- FiringSql.POSTPONE
 update durable.schedule
 set
   due_at = (pg_catalog.clock_timestamp() + make_interval(secs => 60)),
@@ -164,35 +178,21 @@ where (
   and durable.schedule.name = :name
 );
 
--- FiringSql.RECORD_RUN[0]
-select durable.mark_repeated_run(
-  :scope_key,
-  cast(:work_id as uuid),
-  (
-    select (pg_catalog.to_timestamp(cast(:planned_at as double precision)) - durable.schedule.clock_offset)
-    from durable.schedule
-    where (
-      durable.schedule.scope_key = :scope_key
-      and durable.schedule.name = :name
-    )
-  )
-);
-
--- FiringSql.RECORD_RUN[1]
+-- FiringSql.RECORD_RUN
 update durable.schedule
 set
   last_work_id = cast(:work_id as uuid),
-  last_run_at = pg_catalog.to_timestamp(cast(:planned_at as double precision))
+  last_run_at = cast(:planned_at as timestamp with time zone)
 where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = :name
 );
 
--- FiringSql.RECORD_SKIPPED[0]
+-- FiringSql.RECORD_SKIPPED
 update durable.schedule
 set
   skipped_runs = (durable.schedule.skipped_runs + :skipped),
-  last_skipped_at = pg_catalog.to_timestamp(cast(:planned_at as double precision))
+  last_skipped_at = cast(:planned_at as timestamp with time zone)
 where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = :name

@@ -198,7 +198,12 @@ with
     )) is true)
     returning durable.dispatch.work_id
   )
-select case when count(*) < :requests then coalesce(array_agg(work_id), '{}') end as inserted_ids
+select case
+  when count(*) < :requests then coalesce(
+    array_agg(dispatched.work_id),
+    cast('{}' as uuid[])
+  )
+end as inserted_ids
 from dispatched;
 
 -- InsertJobsSql.SINGLE

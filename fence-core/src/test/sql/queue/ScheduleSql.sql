@@ -11,6 +11,17 @@ where (
 )
 returning durable.schedule.scope_key;
 
+-- ScheduleSql.ENSURE_SCOPE[0]
+insert into durable.scope (scope_key, scope_id)
+values (
+  :scope_key,
+  :scope_id
+)
+on conflict
+do nothing;
+
+-- ScheduleSql.ENSURE_SCOPE[1]: ScheduleSql.READ_SCOPE
+
 -- ScheduleSql.INSERT[0]
 insert into durable.schedule (
   scope_key,
@@ -22,12 +33,12 @@ insert into durable.schedule (
   zone,
   catch_up,
   overlap,
-  next_label,
   payload,
   declared,
   starts_at,
   changed_at,
   next_at,
+  next_label,
   due_at
 )
 values (
@@ -40,27 +51,16 @@ values (
   :zone,
   :catch_up,
   :overlap,
-  :next_label,
   :payload,
   :declared,
-  pg_catalog.to_timestamp(cast(:starts_at as double precision)),
+  cast(:starts_at as timestamp with time zone),
   pg_catalog.clock_timestamp(),
-  pg_catalog.to_timestamp(cast(:next_at as double precision)),
-  pg_catalog.to_timestamp(cast(:next_at as double precision))
+  cast(:next_at as timestamp with time zone),
+  :next_label,
+  cast(:next_at as timestamp with time zone)
 )
 on conflict
 do nothing;
-
--- ScheduleSql.PREPARE[0]
-insert into durable.scope (scope_key, scope_id)
-values (
-  :scope_key,
-  :scope_id
-)
-on conflict
-do nothing;
-
--- ScheduleSql.PREPARE[1]: ScheduleSql.READ_SCOPE
 
 -- ScheduleSql.READ_SCOPE
 select
@@ -91,12 +91,12 @@ insert into durable.schedule (
   zone,
   catch_up,
   overlap,
-  next_label,
   payload,
   declared,
   starts_at,
   changed_at,
   next_at,
+  next_label,
   due_at
 )
 values (
@@ -109,13 +109,13 @@ values (
   :zone,
   :catch_up,
   :overlap,
-  :next_label,
   :payload,
   :declared,
-  pg_catalog.to_timestamp(cast(:starts_at as double precision)),
+  cast(:starts_at as timestamp with time zone),
   pg_catalog.clock_timestamp(),
-  pg_catalog.to_timestamp(cast(:next_at as double precision)),
-  pg_catalog.to_timestamp(cast(:next_at as double precision))
+  cast(:next_at as timestamp with time zone),
+  :next_label,
+  cast(:next_at as timestamp with time zone)
 )
 on conflict (scope_key, name)
 do update
@@ -132,29 +132,29 @@ set
   starts_at = excluded.starts_at,
   changed_at = case
     when (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-      :expression,
-      :zone,
-      pg_catalog.to_timestamp(cast(:starts_at as double precision))
+      excluded.expression,
+      excluded.zone,
+      excluded.starts_at
     ) then durable.schedule.changed_at
     else (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
   end,
   next_at = case
     when (
       (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        :expression,
-        :zone,
-        pg_catalog.to_timestamp(cast(:starts_at as double precision))
+        excluded.expression,
+        excluded.zone,
+        excluded.starts_at
       )
       or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
     ) then durable.schedule.next_at
-    else pg_catalog.to_timestamp(cast(:next_at as double precision))
+    else cast(:next_at as timestamp with time zone)
   end,
   next_label = case
     when (
       (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        :expression,
-        :zone,
-        pg_catalog.to_timestamp(cast(:starts_at as double precision))
+        excluded.expression,
+        excluded.zone,
+        excluded.starts_at
       )
       or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
     ) then durable.schedule.next_label
@@ -163,11 +163,11 @@ set
   due_at = (case
     when (
       (durable.schedule.expression, durable.schedule.zone, durable.schedule.starts_at) = (
-        :expression,
-        :zone,
-        pg_catalog.to_timestamp(cast(:starts_at as double precision))
+        excluded.expression,
+        excluded.zone,
+        excluded.starts_at
       )
       or durable.schedule.next_at <= (pg_catalog.statement_timestamp() + durable.schedule.clock_offset)
     ) then durable.schedule.next_at
-    else pg_catalog.to_timestamp(cast(:next_at as double precision))
+    else cast(:next_at as timestamp with time zone)
   end - durable.schedule.clock_offset);

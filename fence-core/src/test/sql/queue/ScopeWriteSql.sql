@@ -34,6 +34,23 @@ select
 
 -- ScopeWriteSql.BEGIN[3]: StoreSql.READ
 
+-- ScopeWriteSql.BEGIN_SAVEPOINT[0]
+SAVEPOINT durable_write;
+
+-- ScopeWriteSql.BEGIN_SAVEPOINT[1]
+select pg_catalog.set_config(
+  'durable.scopes_before_write',
+  coalesce(
+    pg_catalog.current_setting('durable.scopes', true),
+    ''
+  ),
+  true
+);
+
+-- ScopeWriteSql.BEGIN_SAVEPOINT[2]: PlannerSql.OVERRIDE
+-- ScopeWriteSql.BEGIN_SAVEPOINT[3]: ScopeWriteSql.BEGIN[2]
+-- ScopeWriteSql.BEGIN_SAVEPOINT[4]: StoreSql.READ
+
 -- ScopeWriteSql.BLOCKED_HANDOFFS
 select l.pid from pg_catalog.pg_locks l
 where l.relation = 'durable.permit'::pg_catalog.regclass and l.mode = 'RowShareLock'
@@ -41,32 +58,25 @@ where l.relation = 'durable.permit'::pg_catalog.regclass and l.mode = 'RowShareL
   and l.pid in (select pid from pg_catalog.pg_locks where not granted)
 ;
 
--- ScopeWriteSql.ENTER[0]
-SAVEPOINT durable_write;
+-- ScopeWriteSql.END_SAVEPOINT[0]
+select pg_catalog.set_config(
+  'durable.scopes',
+  coalesce(
+    pg_catalog.current_setting('durable.scopes_before_write', true),
+    ''
+  ),
+  true
+);
 
--- ScopeWriteSql.ENTER[1]: ScopeWriteSql.READ_SCOPES
--- ScopeWriteSql.ENTER[2]: PlannerSql.OVERRIDE
--- ScopeWriteSql.ENTER[3]: ScopeWriteSql.BEGIN[2]
--- ScopeWriteSql.ENTER[4]: StoreSql.READ
-
--- ScopeWriteSql.LEAVE[0]
-select pg_catalog.set_config('durable.scopes', :callers_scopes, true);
-
--- ScopeWriteSql.LEAVE[1]: PlannerSql.RESTORE
--- ScopeWriteSql.LEAVE[2]
+-- ScopeWriteSql.END_SAVEPOINT[1]: PlannerSql.RESTORE
+-- ScopeWriteSql.END_SAVEPOINT[2]
 RELEASE SAVEPOINT durable_write;
 
 -- ScopeWriteSql.LOCK[0]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.LOCK[1]: StoreSql.READ
 
--- ScopeWriteSql.READ_SCOPES
-select coalesce(
-  pg_catalog.current_setting('durable.scopes', true),
-  ''
-) as scopes;
-
--- ScopeWriteSql.SAVEPOINT.release: ScopeWriteSql.LEAVE[2]
+-- ScopeWriteSql.SAVEPOINT.release: ScopeWriteSql.END_SAVEPOINT[2]
 -- ScopeWriteSql.SAVEPOINT.rollback
 ROLLBACK TO SAVEPOINT durable_write;
 
--- ScopeWriteSql.SAVEPOINT.set: ScopeWriteSql.ENTER[0]
+-- ScopeWriteSql.SAVEPOINT.set: ScopeWriteSql.BEGIN_SAVEPOINT[0]

@@ -77,23 +77,23 @@ select pg_catalog.pg_notify(
 from
   (
     select
-      contract_name,
+      job.contract_name,
       count(*) as jobs
     from unnest(cast(
       :contracts
       as varchar[]
-    )) as given (contract_name)
-    group by contract_name
-  ) as wanted,
+    )) as job (contract_name)
+    group by job.contract_name
+  ) as counts,
   lateral (
     select durable.worker.worker_id
     from durable.worker
     where (
       durable.worker.idle_until > pg_catalog.statement_timestamp()
-      and contract_name = any (
+      and counts.contract_name = any (
         durable.worker.contracts
       )
     )
     order by pg_catalog.random()
-    fetch next wanted.jobs rows only
+    fetch next counts.jobs rows only
   ) as chosen;

@@ -259,7 +259,7 @@ enum Fault {
     List<Mutation> mutations() {
       return List.of(
           new Mutation(
-              "queue/InsertJobsSql", "wasInserted));", "org.jooq.impl.DSL.noCondition()));"));
+              "queue/InsertJobsSql", "wasInserted);", "org.jooq.impl.DSL.noCondition());"));
     }
   },
 

@@ -5,6 +5,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -15,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -33,9 +33,6 @@ final class EnqueueCall {
 
   /** Limits retries when retention deletes a conflicting job between two round trips. */
   private static final int MAX_ROUNDS = 3;
-
-  /** The SQLSTATEs undefined_table and invalid_schema_name. */
-  private static final Set<String> NO_SCHEMA = Set.of("42P01", "3F000");
 
   private final StoreIdentity store;
   private final EnqueueSql sql;
@@ -61,7 +58,7 @@ final class EnqueueCall {
       }
       rejectAll(Problem.COMMAND_IN_PROGRESS);
     } catch (SQLException e) {
-      if (!NO_SCHEMA.contains(String.valueOf(e.getSQLState()))) {
+      if (!SqlFailure.isSchemaMissing(e)) {
         throw e;
       }
       rejectAll(Problem.SCHEMA_MISSING);
@@ -74,7 +71,7 @@ final class EnqueueCall {
 
     StoreCheck.problem(StoreSql.store(diagnosis.of(StoreSql.READ)), store)
         .ifPresentOrElse(
-            this::rejectAll, () -> diagnosis.of(EnqueueSql.DIAGNOSE).forEach(this::resolve));
+            this::rejectAll, () -> diagnosis.of(DiagnosisSql.QUERY).forEach(this::resolve));
     removeResolved();
   }
 
@@ -84,19 +81,19 @@ final class EnqueueCall {
    */
   private void resolve(Row request) {
     UUID id = request.get(RequestTable.WORK_ID.field());
-    UUID existingId = request.get(EnqueueSql.EXISTING_ID);
+    UUID existingId = request.get(DiagnosisSql.EXISTING_ID);
     if (id.equals(existingId)) {
       succeed(id);
-    } else if (isTrue(request.get(EnqueueSql.SCOPE_COLLIDES))) {
+    } else if (isTrue(request.get(DiagnosisSql.SCOPE_COLLIDES))) {
       reject(id, Problem.SCOPE_COLLISION);
-    } else if (isTrue(request.get(EnqueueSql.IS_DISABLED))) {
+    } else if (isTrue(request.get(DiagnosisSql.IS_DISABLED))) {
       reject(id, Problem.SCOPE_DISABLED);
-    } else if (isTrue(request.get(EnqueueSql.IS_DUPLICATE))) {
-      WorkState state = WorkState.valueOf(request.get(EnqueueSql.STATE).toUpperCase(Locale.ROOT));
+    } else if (isTrue(request.get(DiagnosisSql.IS_DUPLICATE))) {
+      WorkState state = WorkState.valueOf(request.get(DiagnosisSql.STATE).toUpperCase(Locale.ROOT));
       results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));
     } else if (existingId != null) {
       reject(id, Problem.IDEMPOTENCY_CONFLICT);
-    } else if (isTrue(request.get(EnqueueSql.DEADLINE_PASSED))) {
+    } else if (isTrue(request.get(DiagnosisSql.DEADLINE_PASSED))) {
       reject(id, Problem.DEADLINE_PASSED);
     }
   }

@@ -27,7 +27,7 @@ final class Enqueuer {
 
   static final String OPERATION = "Enqueueing a job";
 
-  private static final NamedSavepoint BATCH = NamedSavepoint.of("durable_enqueue_all");
+  private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
 
   /** Larger payloads are sent separately so that they do not delay other callers. */
   private static final int MAX_BATCHED_BYTES = 16 << 10;
@@ -50,7 +50,7 @@ final class Enqueuer {
         maxBatchWait == null
             ? null
             : new EnqueueBatcher(
-                jobs -> autocommit(EnqueueSql.SHARED, jobs), this::sendSingle, maxBatchWait);
+                jobs -> autocommit(EnqueueSql.GROUP_COMMIT, jobs), this::sendSingle, maxBatchWait);
   }
 
   /** Enqueues all jobs or none. The transaction remains usable after a rejection. */
@@ -59,8 +59,9 @@ final class Enqueuer {
     List<NewWork> jobs = encoder.encode(scope, requests);
 
     return jobs.size() <= 1
-        ? sendAll(transaction, EnqueueSql.JOINED, jobs)
-        : BATCH.run(transaction, () -> sendAll(transaction, EnqueueSql.JOINED, jobs));
+        ? sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs)
+        : SAVEPOINT.run(
+            transaction, () -> sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs));
   }
 
   /**
@@ -80,7 +81,9 @@ final class Enqueuer {
     return AutocommitConnection.withAnyIsolation(
         runtime,
         OPERATION,
-        connection -> OwnTransaction.run(connection, tx -> sendAll(tx, EnqueueSql.OWN, jobs)));
+        connection ->
+            OwnTransaction.run(
+                connection, tx -> sendAll(tx, EnqueueSql.LIBRARY_TRANSACTION, jobs)));
   }
 
   NewWork encode(String scope, WorkRequest<?, ?> request) {
@@ -93,14 +96,12 @@ final class Enqueuer {
    */
   Optional<NewWork> enqueueRun(Connection transaction, String scope, WorkRequest<?, ?> request)
       throws SQLException {
-    NewWork job =
-        encode(scope, request)
-            .withProviderKey(
-                ProviderKey.of(
-                    store.storeId(), scope, request.contract().name(), request.key(), new byte[0]));
-    OperationResult<Enqueued> result =
-        Objects.requireNonNull(
-            new EnqueueCall(store, EnqueueSql.OWN, List.of(job)).run(transaction).get(job.id()));
+    UUID providerKey =
+        ProviderKey.of(
+            store.storeId(), scope, request.contract().name(), request.key(), new byte[0]);
+    NewWork job = encode(scope, request).withProviderKey(providerKey);
+    EnqueueCall call = new EnqueueCall(store, EnqueueSql.LIBRARY_TRANSACTION, List.of(job));
+    OperationResult<Enqueued> result = Objects.requireNonNull(call.run(transaction).get(job.id()));
     boolean conflicts =
         result instanceof OperationResult.Failure<Enqueued> rejection
             && rejection.problem() == Problem.IDEMPOTENCY_CONFLICT;
@@ -126,7 +127,8 @@ final class Enqueuer {
   }
 
   private OperationResult<Enqueued> sendSingle(NewWork job) {
-    return Objects.requireNonNull(autocommit(EnqueueSql.OWN, List.of(job)).get(job.id()));
+    return Objects.requireNonNull(
+        autocommit(EnqueueSql.LIBRARY_TRANSACTION, List.of(job)).get(job.id()));
   }
 
   private Map<UUID, OperationResult<Enqueued>> autocommit(EnqueueSql sql, List<NewWork> jobs) {

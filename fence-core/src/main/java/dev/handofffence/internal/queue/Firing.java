@@ -11,8 +11,12 @@ import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.schedule.FiringPlan;
 import dev.handofffence.internal.schedule.PlannedRun;
 import dev.handofffence.internal.schedule.Recurrence;
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.NamedSavepoint;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -41,7 +45,8 @@ record Firing(
           contract.name(),
           error,
           ApplicationError.of(e, context.redactor()).throwable());
-      FiringSql.postpone(transaction, schedule, Problem.SCHEDULE_FAILED.code() + ": " + error);
+      String message = Problem.SCHEDULE_FAILED.code() + ": " + error;
+      execute(target().set(FiringSql.ERROR, message), FiringSql.POSTPONE);
       return List.of();
     }
   }
@@ -49,18 +54,40 @@ record Firing(
   private List<NewWork> fire() throws SQLException {
     FiringPlan plan = plan();
     List<NewWork> jobs = new ArrayList<>();
+    String scope = schedule.get(FiringSql.SCOPE_ID);
+    Binds binds = target();
     for (PlannedRun run : plan.enqueued()) {
       Optional<NewWork> job =
-          context
-              .enqueuer()
-              .enqueueRun(transaction, schedule.get(FiringSql.SCOPE_ID), request(contract, run));
+          context.enqueuer().enqueueRun(transaction, scope, request(contract, run));
       if (job.isPresent()) {
-        FiringSql.recordRun(transaction, schedule, run, job.get().id());
+        binds.set(FiringSql.WORK_ID, job.get().id()).set(FiringSql.PLANNED_AT, run.at());
+        execute(binds, FiringSql.MARK_IF_REPEATED, FiringSql.RECORD_RUN);
         jobs.add(job.get());
       }
     }
-    FiringSql.advance(transaction, schedule, plan);
+    advance(plan.next(), plan.skipped());
     return jobs;
+  }
+
+  private void advance(PlannedRun next, List<PlannedRun> skipped) throws SQLException {
+    Binds binds =
+        target().set(ScheduleSql.NEXT_AT, next.at()).set(ScheduleSql.NEXT_LABEL, next.label());
+    if (skipped.isEmpty()) {
+      execute(binds, FiringSql.ADVANCE);
+    } else {
+      Instant lastSkippedAt = skipped.get(skipped.size() - 1).at();
+      binds.set(FiringSql.SKIPPED, skipped.size()).set(FiringSql.PLANNED_AT, lastSkippedAt);
+      execute(binds, FiringSql.ADVANCE, FiringSql.RECORD_SKIPPED);
+    }
+  }
+
+  /** Returns the parameter values that identify this schedule. */
+  private Binds target() {
+    return ScheduleSql.target(schedule.get(FiringSql.SCOPE_ID), schedule.get(SCHEDULE.NAME));
+  }
+
+  private void execute(Binds binds, Statement... statements) throws SQLException {
+    RoundTrip.execute(transaction, Script.of(statements), binds);
   }
 
   private FiringPlan plan() throws SQLException {
@@ -72,7 +99,9 @@ record Firing(
     Instant changedAt = schedule.get(SCHEDULE.CHANGED_AT);
     boolean overlaps =
         Schedule.Overlap.valueOf(schedule.get(SCHEDULE.OVERLAP)) == Schedule.Overlap.SKIP
-            && FiringSql.hasUnfinishedJob(transaction, schedule);
+            && RoundTrip.query(transaction, FiringSql.LAST_JOB, target())
+                .single()
+                .get(FiringSql.HAS_UNFINISHED_JOB);
     return FiringPlan.of(
         new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL)),
         after -> recurrence.next(after.isBefore(changedAt) ? changedAt : after),

@@ -9,10 +9,7 @@ import static dev.handofffence.internal.queue.ScheduleSql.NEXT_AT;
 import static dev.handofffence.internal.queue.ScheduleSql.NEXT_LABEL;
 import static dev.handofffence.internal.queue.ScheduleSql.SCOPE_KEY;
 import static dev.handofffence.internal.queue.ScheduleSql.inDatabaseTime;
-import static dev.handofffence.internal.queue.ScheduleSql.seconds;
-import static dev.handofffence.internal.queue.ScheduleSql.send;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
-import static dev.handofffence.internal.sql.Times.since1970;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
@@ -26,8 +23,6 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.generated.routines.MarkRepeatedRun;
-import dev.handofffence.internal.schedule.FiringPlan;
-import dev.handofffence.internal.schedule.PlannedRun;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.PlannerSql;
@@ -69,10 +64,10 @@ final class FiringSql {
   private static final int RETRY_SECONDS = 60;
   private static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
   private static final Param<String[]> DECLARED = param("declared", SQLDataType.CLOB.array());
-  private static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
-  private static final Param<Double> PLANNED_AT = param("planned_at", SQLDataType.DOUBLE);
-  private static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
-  private static final Param<String> ERROR = param("error", SQLDataType.CLOB);
+  static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
+  static final Param<Instant> PLANNED_AT = param("planned_at", SQLDataType.INSTANT);
+  static final Param<Integer> SKIPPED = param("skipped", SQLDataType.INTEGER);
+  static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
   private static final Statement POLL =
       Statement.ofRows(
@@ -110,54 +105,58 @@ final class FiringSql {
               .limit(inline(1))
               .forUpdate()
               .skipLocked());
-  private static final Statement LAST_JOB =
+  static final Statement LAST_JOB =
       Statement.ofRows(select(HAS_UNFINISHED_JOB).from(SCHEDULE).where(IS_TARGET));
   private static final Script LOCK =
       Script.of(Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT)), DUE);
 
-  private static final Script RECORD_RUN =
-      Script.of(
-          Statement.of(
-              select(
-                  StoreSql.call(
-                      new MarkRepeatedRun(),
-                      SCOPE_KEY,
-                      WORK_ID,
-                      field(
-                          select(inDatabaseTime(since1970(PLANNED_AT)))
-                              .from(SCHEDULE)
-                              .where(IS_TARGET))))),
-          Statement.of(
-              update(SCHEDULE)
-                  .set(SCHEDULE.LAST_WORK_ID, WORK_ID)
-                  .set(SCHEDULE.LAST_RUN_AT, since1970(PLANNED_AT))
-                  .where(IS_TARGET)));
-  private static final Script RECORD_SKIPPED =
-      Script.of(
-          Statement.of(
-              update(SCHEDULE)
-                  .set(SCHEDULE.SKIPPED_RUNS, SCHEDULE.SKIPPED_RUNS.plus(SKIPPED))
-                  .set(SCHEDULE.LAST_SKIPPED_AT, since1970(PLANNED_AT))
-                  .where(IS_TARGET)));
+  /**
+   * Marks a run's new job as ambiguous if the run was planned before a failover or an epoch
+   * rotation. An earlier job for the same run may have been executed and then lost.
+   */
+  static final Statement MARK_IF_REPEATED =
+      Statement.of(
+          select(
+              StoreSql.call(
+                  new MarkRepeatedRun(),
+                  SCOPE_KEY,
+                  WORK_ID,
+                  field(select(inDatabaseTime(PLANNED_AT)).from(SCHEDULE).where(IS_TARGET)))));
 
-  /** A schedule that is still due moves behind the others. */
-  private static final Script ADVANCE =
-      Script.of(
-          Statement.of(
-              update(SCHEDULE)
-                  .set(SCHEDULE.NEXT_AT, since1970(NEXT_AT))
-                  .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
-                  .set(SCHEDULE.DUE_AT, greatest(clock(), inDatabaseTime(since1970(NEXT_AT))))
-                  .set(SCHEDULE.ERROR, inline(null, SCHEDULE.ERROR))
-                  .where(IS_TARGET)));
+  static final Statement RECORD_RUN =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.LAST_WORK_ID, WORK_ID)
+              .set(SCHEDULE.LAST_RUN_AT, PLANNED_AT)
+              .where(IS_TARGET));
 
-  private static final Script POSTPONE =
-      Script.of(
-          Statement.of(
-              update(SCHEDULE)
-                  .set(SCHEDULE.DUE_AT, Times.plusSeconds(clock(), inline(RETRY_SECONDS)))
-                  .set(SCHEDULE.ERROR, ERROR)
-                  .where(IS_TARGET)));
+  static final Statement RECORD_SKIPPED =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.SKIPPED_RUNS, SCHEDULE.SKIPPED_RUNS.plus(SKIPPED))
+              .set(SCHEDULE.LAST_SKIPPED_AT, PLANNED_AT)
+              .where(IS_TARGET));
+
+  /**
+   * Stores the next run. If that run is already due, the due time becomes the current time, so that
+   * other overdue schedules are fired first.
+   */
+  static final Statement ADVANCE =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.NEXT_AT, NEXT_AT)
+              .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
+              .set(SCHEDULE.DUE_AT, greatest(clock(), inDatabaseTime(NEXT_AT)))
+              .set(SCHEDULE.ERROR, inline(null, SCHEDULE.ERROR))
+              .where(IS_TARGET));
+
+  /** Records why a schedule failed, and delays its retry. */
+  static final Statement POSTPONE =
+      Statement.of(
+          update(SCHEDULE)
+              .set(SCHEDULE.DUE_AT, Times.plusSeconds(clock(), inline(RETRY_SECONDS)))
+              .set(SCHEDULE.ERROR, ERROR)
+              .where(IS_TARGET));
 
   private FiringSql() {}
 
@@ -190,55 +189,11 @@ final class FiringSql {
   }
 
   static Rows poll(Connection dispatcher, Binds filter) throws SQLException {
-    return send(dispatcher, POLL_BY_INDEX, filter).of(POLL);
+    return RoundTrip.execute(dispatcher, POLL_BY_INDEX, filter).of(POLL);
   }
 
   static Optional<Row> lockDue(Connection transaction, long scopeKey, Binds filter)
       throws SQLException {
-    return send(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey)).of(DUE).optional();
-  }
-
-  /**
-   * Whether the last job of a locked schedule is unfinished. This is a separate statement, so that
-   * it sees the previous lock holder's commit.
-   */
-  static boolean hasUnfinishedJob(Connection transaction, Row schedule) throws SQLException {
-    return send(transaction, Script.of(LAST_JOB), target(schedule))
-        .of(LAST_JOB)
-        .single()
-        .get(HAS_UNFINISHED_JOB);
-  }
-
-  static void recordRun(Connection transaction, Row schedule, PlannedRun run, UUID job)
-      throws SQLException {
-    send(
-        transaction,
-        RECORD_RUN,
-        target(schedule).set(WORK_ID, job).set(PLANNED_AT, seconds(run.at())));
-  }
-
-  static void advance(Connection transaction, Row schedule, FiringPlan plan) throws SQLException {
-    Binds binds =
-        target(schedule)
-            .set(NEXT_AT, seconds(plan.next().at()))
-            .set(NEXT_LABEL, plan.next().label());
-    RoundTrip roundTrip = new RoundTrip().add(ADVANCE, binds);
-    int skipped = plan.skipped().size();
-    if (skipped > 0) {
-      roundTrip.add(
-          RECORD_SKIPPED,
-          binds
-              .set(SKIPPED, skipped)
-              .set(PLANNED_AT, seconds(plan.skipped().get(skipped - 1).at())));
-    }
-    roundTrip.send(transaction, null);
-  }
-
-  static void postpone(Connection transaction, Row schedule, String error) throws SQLException {
-    send(transaction, POSTPONE, target(schedule).set(ERROR, error));
-  }
-
-  private static Binds target(Row schedule) {
-    return ScheduleSql.target(schedule.get(SCOPE_ID), schedule.get(SCHEDULE.NAME));
+    return RoundTrip.execute(transaction, LOCK, filter.set(SCOPE_KEY, scopeKey)).of(DUE).optional();
   }
 }

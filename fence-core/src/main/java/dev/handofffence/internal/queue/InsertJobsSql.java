@@ -6,12 +6,15 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.inArray;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
 import static dev.handofffence.internal.sql.Times.plusMicros;
 import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.arrayAgg;
 import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
@@ -21,10 +24,12 @@ import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
@@ -33,9 +38,8 @@ import java.util.UUID;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.InsertSetStep;
 import org.jooq.Param;
-import org.jooq.ResultQuery;
+import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
@@ -47,11 +51,7 @@ final class InsertJobsSql {
   static final Param<Integer> REQUEST_COUNT = param("requests", SQLDataType.INTEGER);
 
   /** The IDs of the inserted jobs, or null if all jobs were inserted. */
-  static final Field<UUID[]> INSERTED_IDS =
-      field(
-              "case when count(*) < {0} then coalesce(array_agg(work_id), '{}') end",
-              SQLDataType.UUID.array(), REQUEST_COUNT)
-          .as("inserted_ids");
+  static final Field<UUID[]> INSERTED_IDS = named("inserted_ids", SQLDataType.UUID.array());
 
   /** Returns {@link #INSERTED_IDS}. Scopes and contracts are read once per batch. */
   static final Statement BATCH = batch();
@@ -82,39 +82,15 @@ final class InsertJobsSql {
             .and(isBeforeDeadline(request))
             .and(StoreSql.IS_USABLE);
     var inserted = insertWork(request, clock(), STORE, isEligible);
+    Field<Integer> epoch = field(select(STORE.EPOCH_NO).from(STORE));
     return Statement.ofRows(
-        insertDispatch(
-            with(inserted).insertInto(DISPATCH),
-            request,
-            field(select(STORE.EPOCH_NO).from(STORE)),
-            inserted,
-            noCondition()));
+        dispatchRow(request, epoch, inserted)
+            .build(with(inserted).insertInto(DISPATCH), inserted, noCondition())
+            .returningResult(DISPATCH.WORK_ID));
   }
 
   private static Statement batch() {
-    // Each row gets its own timestamp, because workers page through a partition by due time.
-    var eligible =
-        name("eligible")
-            .asMaterialized(
-                select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
-                    .select(STORE.EPOCH_NO, clock().as(WORK.ENQUEUED_AT))
-                    .from(STORE)
-                    .crossJoin(RequestTable.JOBS.table())
-                    .where(StoreSql.IS_USABLE)
-                    .and(
-                        inArray(
-                            RequestTable.SCOPE_ID.field(), // the name, because keys can collide
-                            select(SCOPE.SCOPE_ID)
-                                .from(SCOPE)
-                                .where(SCOPE.SCOPE_KEY.eq(any(SCOPES)))
-                                .and(SCOPE.DISABLED_AT.isNull())))
-                    .and(
-                        inArray(
-                            RequestTable.CONTRACT_KEY.field(),
-                            select(CONTRACT.CONTRACT_KEY)
-                                .from(CONTRACT)
-                                .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)))))
-                    .and(isBeforeDeadline(ArrayColumn::field)));
+    var eligible = name("eligible").asMaterialized(eligibleRequests());
     Request request =
         new Request() {
           @Override
@@ -123,23 +99,39 @@ final class InsertJobsSql {
           }
         };
     var inserted = insertWork(request, column(eligible, WORK.ENQUEUED_AT), eligible, noCondition());
-    // IS TRUE forces a hashed subplan instead of a nested loop.
-    Condition wasInserted =
-        isTrue(
-            request
-                .get(RequestTable.WORK_ID)
-                .in(select(column(inserted, WORK.WORK_ID)).from(inserted)));
-    var dispatched =
-        name("dispatched")
-            .as(
-                insertDispatch(
-                    insertInto(DISPATCH),
-                    request,
-                    column(eligible, STORE.EPOCH_NO),
-                    eligible,
-                    wasInserted));
+    var insertedIds = select(column(inserted, WORK.WORK_ID)).from(inserted);
+    // IS TRUE makes the planner hash the inserted IDs instead of scanning them for each request.
+    Condition wasInserted = isTrue(request.get(RequestTable.WORK_ID).in(insertedIds));
+    var insertDispatch =
+        dispatchRow(request, column(eligible, STORE.EPOCH_NO), eligible)
+            .build(insertInto(DISPATCH), eligible, wasInserted);
+    var dispatched = name("dispatched").as(insertDispatch.returningResult(DISPATCH.WORK_ID));
+    Field<UUID[]> ids =
+        coalesce(arrayAgg(column(dispatched, DISPATCH.WORK_ID)), inline(new UUID[0]));
     return Statement.ofRows(
-        with(eligible, inserted, dispatched).select(INSERTED_IDS).from(dispatched));
+        with(eligible, inserted, dispatched)
+            .select(when(count().lt(REQUEST_COUNT), ids).as(INSERTED_IDS))
+            .from(dispatched));
+  }
+
+  private static Select<?> eligibleRequests() {
+    // Scopes are compared by name, because two names can hash to the same scope key.
+    var enabledScopes =
+        select(SCOPE.SCOPE_ID)
+            .from(SCOPE)
+            .where(SCOPE.SCOPE_KEY.eq(any(SCOPES)), SCOPE.DISABLED_AT.isNull());
+    var storedContracts =
+        select(CONTRACT.CONTRACT_KEY)
+            .from(CONTRACT)
+            .where(CONTRACT.CONTRACT_KEY.eq(any(CONTRACTS)));
+    // Each row gets its own timestamp, because workers page through a partition by due time.
+    return select(RequestTable.JOBS.columns().stream().map(ArrayColumn::field).toList())
+        .select(STORE.EPOCH_NO, clock().as(WORK.ENQUEUED_AT))
+        .from(STORE.crossJoin(RequestTable.JOBS.table()))
+        .where(StoreSql.IS_USABLE)
+        .and(inArray(RequestTable.SCOPE_ID.field(), enabledScopes))
+        .and(inArray(RequestTable.CONTRACT_KEY.field(), storedContracts))
+        .and(isBeforeDeadline(ArrayColumn::field));
   }
 
   private static Condition isBeforeDeadline(Request request) {
@@ -148,74 +140,38 @@ final class InsertJobsSql {
 
   private static CommonTableExpression<?> insertWork(
       Request request, Field<Instant> enqueuedAt, Table<?> source, Condition filter) {
-    return name("inserted")
-        .as(
-            insertInto(WORK)
-                .columns(
-                    WORK.ENQUEUED_AT,
-                    WORK.SCOPE_KEY,
-                    WORK.CONTRACT_KEY,
-                    WORK.WORK_ID,
-                    WORK.PROVIDER_KEY,
-                    WORK.FINGERPRINT,
-                    WORK.CONTRACT_NAME,
-                    WORK.IDEMPOTENCY_KEY,
-                    WORK.PAYLOAD,
-                    WORK.HEADERS)
-                .select(
-                    select(
-                            enqueuedAt,
-                            request.get(RequestTable.SCOPE_KEY),
-                            request.get(RequestTable.CONTRACT_KEY),
-                            request.get(RequestTable.WORK_ID),
-                            request.get(RequestTable.PROVIDER_KEY),
-                            request.get(RequestTable.FINGERPRINT),
-                            request.get(RequestTable.CONTRACT_NAME),
-                            request.get(RequestTable.IDEMPOTENCY_KEY),
-                            request.get(RequestTable.PAYLOAD),
-                            request.get(RequestTable.HEADERS).cast(WORK.HEADERS))
-                        .from(source)
-                        .where(filter))
-                .onConflictDoNothing()
-                .returning(WORK.WORK_ID, WORK.ENQUEUED_AT));
+    var insert =
+        new InsertSelect()
+            .set(WORK.ENQUEUED_AT, enqueuedAt)
+            .set(WORK.SCOPE_KEY, request.get(RequestTable.SCOPE_KEY))
+            .set(WORK.CONTRACT_KEY, request.get(RequestTable.CONTRACT_KEY))
+            .set(WORK.WORK_ID, request.get(RequestTable.WORK_ID))
+            .set(WORK.PROVIDER_KEY, request.get(RequestTable.PROVIDER_KEY))
+            .set(WORK.FINGERPRINT, request.get(RequestTable.FINGERPRINT))
+            .set(WORK.CONTRACT_NAME, request.get(RequestTable.CONTRACT_NAME))
+            .set(WORK.IDEMPOTENCY_KEY, request.get(RequestTable.IDEMPOTENCY_KEY))
+            .set(WORK.PAYLOAD, request.get(RequestTable.PAYLOAD))
+            .set(WORK.HEADERS, request.get(RequestTable.HEADERS).cast(WORK.HEADERS))
+            .build(insertInto(WORK), source, filter)
+            .onConflictDoNothing();
+    return name("inserted").as(insert.returning(WORK.WORK_ID, WORK.ENQUEUED_AT));
   }
 
-  private static ResultQuery<?> insertDispatch(
-      InsertSetStep<?> insert,
-      Request request,
-      Field<Integer> epoch,
-      Table<?> source,
-      Condition filter) {
+  private static InsertSelect dispatchRow(Request request, Field<Integer> epoch, Table<?> source) {
     Field<Instant> enqueuedAt = column(source, WORK.ENQUEUED_AT);
-    Field<Instant> notBefore =
-        coalesce(
-            request.get(RequestTable.RUN_AT),
-            plusMicros(enqueuedAt, request.get(RequestTable.DELAY)));
-    return insert
-        .columns(
-            DISPATCH.DUE_AT,
-            DISPATCH.DEADLINE_AT,
-            DISPATCH.NOT_BEFORE,
-            DISPATCH.SCOPE_KEY,
-            DISPATCH.CONTRACT_KEY,
-            DISPATCH.EPOCH_NO,
-            DISPATCH.RANK,
-            DISPATCH.NOTIFY_ON_COMPLETION,
-            DISPATCH.WORK_ID)
-        .select(
-            select(
-                    greatest(enqueuedAt, notBefore),
-                    request.get(RequestTable.DEADLINE),
-                    notBefore,
-                    request.get(RequestTable.SCOPE_KEY),
-                    request.get(RequestTable.CONTRACT_KEY),
-                    epoch,
-                    coalesce(request.get(RequestTable.RANK), inline(RequestTable.DEFAULT_RANK))
-                        .cast(SQLDataType.SMALLINT),
-                    coalesce(request.get(RequestTable.NOTIFY_ON_COMPLETION), inline(false)),
-                    column(source, WORK.WORK_ID))
-                .from(source)
-                .where(filter))
-        .returningResult(DISPATCH.WORK_ID);
+    Field<Instant> afterDelay = plusMicros(enqueuedAt, request.get(RequestTable.DELAY));
+    Field<Instant> notBefore = coalesce(request.get(RequestTable.RUN_AT), afterDelay);
+    var rank = coalesce(request.get(RequestTable.RANK), inline(RequestTable.DEFAULT_RANK));
+    var hasCallback = coalesce(request.get(RequestTable.NOTIFY_ON_COMPLETION), inline(false));
+    return new InsertSelect()
+        .set(DISPATCH.DUE_AT, greatest(enqueuedAt, notBefore))
+        .set(DISPATCH.DEADLINE_AT, request.get(RequestTable.DEADLINE))
+        .set(DISPATCH.NOT_BEFORE, notBefore)
+        .set(DISPATCH.SCOPE_KEY, request.get(RequestTable.SCOPE_KEY))
+        .set(DISPATCH.CONTRACT_KEY, request.get(RequestTable.CONTRACT_KEY))
+        .set(DISPATCH.EPOCH_NO, epoch)
+        .set(DISPATCH.RANK, rank.cast(SQLDataType.SMALLINT))
+        .set(DISPATCH.NOTIFY_ON_COMPLETION, hasCallback)
+        .set(DISPATCH.WORK_ID, column(source, WORK.WORK_ID));
   }
 }

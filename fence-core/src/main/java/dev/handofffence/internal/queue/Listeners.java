@@ -30,12 +30,7 @@ public final class Listeners implements WorkListener {
   }
 
   private record EnqueuedEvent(
-      String contract,
-      String scope,
-      UUID workId,
-      WorkState initialState,
-      Map<String, String> headers)
-      implements Event {
+      String contract, String scope, UUID workId, Map<String, String> headers) implements Event {
 
     @Override
     public int attempt() {
@@ -44,7 +39,7 @@ public final class Listeners implements WorkListener {
 
     @Override
     public Optional<WorkState> state() {
-      return Optional.of(initialState);
+      return Optional.of(WorkState.READY);
     }
 
     @Override
@@ -63,11 +58,8 @@ public final class Listeners implements WorkListener {
     }
   }
 
-  void notifyEnqueued(String scope, WorkRequest<?, ?> request, UUID workId, WorkState state) {
-    if (!delegates.isEmpty()) {
-      onEnqueued(
-          new EnqueuedEvent(request.contract().name(), scope, workId, state, request.headers()));
-    }
+  void notifyEnqueued(String scope, WorkRequest<?, ?> request, UUID workId) {
+    onEnqueued(new EnqueuedEvent(request.contract().name(), scope, workId, request.headers()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.queue;
 
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
 import java.util.UUID;
 
@@ -11,12 +12,16 @@ record NewWork(
     UUID id,
     UUID providerKey,
     long scopeKey,
-    ContractRow contract,
+    ContractSettings settings,
     byte[] payload,
     byte[] fingerprint) {
 
+  WorkContract<?, ?> contract() {
+    return request.contract();
+  }
+
   NewWork withProviderKey(UUID key) {
-    return new NewWork(scope, request, id, key, scopeKey, contract, payload, fingerprint);
+    return new NewWork(scope, request, id, key, scopeKey, settings, payload, fingerprint);
   }
 
   /** Omits the scope, which may identify a customer. */

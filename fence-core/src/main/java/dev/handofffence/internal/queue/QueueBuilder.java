@@ -109,27 +109,22 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   @Override
   public StoreQueue build() {
-    return new StoreQueue(context());
-  }
 
-  private QueueContext context() {
     HandoffTimeouts timeouts = new HandoffTimeouts(lockTimeout, statementTimeout, idleTimeout);
     StoreIdentity store =
         storeId != null && epoch != null
             ? new StoreIdentity(storeId, epoch)
             : ActiveStore.find(database, storeId, epoch);
-    return new QueueContext(
-        store,
-        database,
-        transactions,
-        FenceSettings.of(database, endpoints).withTimeouts(timeouts),
-        new Listeners(listeners, redactor),
-        redactor,
-        maxPayloadBytes,
-        new Enqueuer(
+    Duration maxBatchWait = EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null;
+    return new StoreQueue(
+        new QueueContext(
             store,
             database,
+            transactions,
+            FenceSettings.of(database, endpoints).withTimeouts(timeouts),
+            new Listeners(listeners, redactor),
+            redactor,
             maxPayloadBytes,
-            EnqueueBatcher.supports(database) ? EnqueueBatcher.MAX_WAIT : null));
+            new Enqueuer(store, database, maxPayloadBytes, maxBatchWait)));
   }
 }

@@ -17,24 +17,10 @@ import org.jspecify.annotations.Nullable;
  * joins a transaction passes through {@link #join}, which rejects a connection whose writes would
  * never be committed. Immutable.
  */
-final class QueueTransactions {
+record QueueTransactions(
+    QueueContext context, @Nullable Configuration jooq, @Nullable Connection jdbc) {
 
   private static final String READ_ONLY = "25006";
-
-  private final QueueContext context;
-  private final @Nullable Configuration jooq;
-  private final @Nullable Connection jdbc;
-
-  QueueTransactions(QueueContext context) {
-    this(context, null, null);
-  }
-
-  private QueueTransactions(
-      QueueContext context, @Nullable Configuration jooq, @Nullable Connection jdbc) {
-    this.context = context;
-    this.jooq = jooq;
-    this.jdbc = jdbc;
-  }
 
   QueueTransactions in(Configuration transaction) {
     return new QueueTransactions(context, Objects.requireNonNull(transaction, "transaction"), null);
@@ -81,12 +67,12 @@ final class QueueTransactions {
     return onCallersConnection(
         operation,
         connection -> {
-          requireLive(connection);
+          requireOpenTransaction(connection);
           return statements.apply(connection);
         });
   }
 
-  private void requireLive(Connection connection) throws SQLException {
+  private void requireOpenTransaction(Connection connection) throws SQLException {
     CallersTransaction.require(connection);
     if (jooq != null && !CallersTransaction.isPinned(jooq, connection)) {
       throw CallersTransaction.required(

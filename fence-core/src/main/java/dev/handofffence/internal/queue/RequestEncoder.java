@@ -2,6 +2,8 @@ package dev.handofffence.internal.queue;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.ProviderKey;
@@ -9,7 +11,6 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.TimeOrderedIds;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ final class RequestEncoder {
    * Caches the last contract row to avoid hashing its settings again. Consecutive requests usually
    * use the same contract.
    */
-  private volatile @Nullable ContractRow cachedContract;
+  private volatile @Nullable ContractSettings lastSettings;
 
   RequestEncoder(UUID storeId, int maxPayloadBytes) {
     this.storeId = storeId;
@@ -37,40 +38,33 @@ final class RequestEncoder {
   List<NewWork> encode(String scope, List<? extends WorkRequest<?, ?>> requests) {
     Arguments.between("requests size", requests.size(), 0, MAX_REQUESTS);
     long scopeKey = ScopeKey.of(scope);
-    List<NewWork> jobs = new ArrayList<>(requests.size());
-    for (WorkRequest<?, ?> request : requests) {
-      byte[] payload = payload(request);
-      if (payload.length > maxPayloadBytes) {
-        throw Arguments.invalid(
-            "payload must not exceed maxPayloadBytes (%d), but was %d bytes"
-                .formatted(maxPayloadBytes, payload.length));
-      }
-      byte[] fingerprint =
-          Fingerprint.of(
-              request.contract().name(), request.contract().payloadCodec().format(), payload);
-      UUID providerKey =
-          ProviderKey.of(storeId, scope, request.contract().name(), request.key(), fingerprint);
-      jobs.add(
-          new NewWork(
-              scope,
-              request,
-              ids.next(),
-              providerKey,
-              scopeKey,
-              contract(request),
-              payload,
-              fingerprint));
-    }
-    return jobs;
+    return requests.stream().map(request -> encode(scope, scopeKey, request)).toList();
   }
 
-  private ContractRow contract(WorkRequest<?, ?> request) {
-    ContractRow contract = cachedContract;
-    if (contract == null || !contract.isReusableFor(request.contract(), request.retryPolicy())) {
-      contract = new ContractRow(request.contract(), request.retryPolicy());
-      cachedContract = contract;
+  private NewWork encode(String scope, long scopeKey, WorkRequest<?, ?> request) {
+    byte[] payload = payload(request);
+    if (payload.length > maxPayloadBytes) {
+      throw Arguments.invalid(
+          "payload must not exceed maxPayloadBytes (%d), but was %d bytes"
+              .formatted(maxPayloadBytes, payload.length));
     }
-    return contract;
+    WorkContract<?, ?> contract = request.contract();
+    byte[] fingerprint = Fingerprint.of(contract.name(), contract.payloadCodec().format(), payload);
+    UUID providerKey = ProviderKey.of(storeId, scope, contract.name(), request.key(), fingerprint);
+    return new NewWork(
+        scope, request, ids.next(), providerKey, scopeKey, settings(request), payload, fingerprint);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // an equal but distinct object is only a cache miss
+  private ContractSettings settings(WorkRequest<?, ?> request) {
+    WorkContract<?, ?> contract = request.contract();
+    RetryPolicy retry = request.retryPolicy().orElse(contract.retryPolicy());
+    ContractSettings settings = lastSettings;
+    if (settings == null || settings.definition() != contract || settings.retry() != retry) {
+      settings = ContractSettings.of(contract, retry);
+      lastSettings = settings;
+    }
+    return settings;
   }
 
   private static <P> byte[] payload(WorkRequest<P, ?> request) {

@@ -18,7 +18,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jooq.DataType;
-import org.jooq.TableField;
+import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
@@ -35,63 +35,34 @@ final class RequestTable {
       column(WORK.PROVIDER_KEY, NewWork::providerKey);
   static final ArrayColumn<NewWork, Long> SCOPE_KEY = column(WORK.SCOPE_KEY, NewWork::scopeKey);
   static final ArrayColumn<NewWork, Long> CONTRACT_KEY =
-      column(WORK.CONTRACT_KEY, work -> work.contract().key());
+      column(WORK.CONTRACT_KEY, job -> job.settings().key());
   static final ArrayColumn<NewWork, byte[]> FINGERPRINT =
       column(WORK.FINGERPRINT, NewWork::fingerprint);
   static final ArrayColumn<NewWork, String> IDEMPOTENCY_KEY =
-      column(WORK.IDEMPOTENCY_KEY, work -> work.request().key());
+      column(WORK.IDEMPOTENCY_KEY, job -> job.request().key());
   static final ArrayColumn<NewWork, byte[]> PAYLOAD = column(WORK.PAYLOAD, NewWork::payload);
 
   // These are null for default values, so most batches send them as empty arrays.
   static final ArrayColumn<NewWork, Integer> RANK =
-      column("rank", SQLDataType.INTEGER, work -> rank(work.request()));
+      column("rank", SQLDataType.INTEGER, job -> rank(job.request()));
   static final ArrayColumn<NewWork, Long> DELAY =
-      duration("delay", work -> work.request().delay().isZero() ? null : work.request().delay());
+      duration("delay", job -> job.request().delay().isZero() ? null : job.request().delay());
   static final ArrayColumn<NewWork, Instant> RUN_AT =
-      column(DISPATCH.NOT_BEFORE, work -> work.request().runAt().orElse(null));
+      column(DISPATCH.NOT_BEFORE, job -> job.request().runAt().orElse(null));
   static final ArrayColumn<NewWork, Instant> DEADLINE =
-      column(DISPATCH.DEADLINE_AT, work -> deadline(work.request()));
+      column(DISPATCH.DEADLINE_AT, job -> deadline(job.request()));
   static final ArrayColumn<NewWork, Boolean> NOTIFY_ON_COMPLETION =
       column(
           DISPATCH.NOTIFY_ON_COMPLETION,
-          work -> work.contract().notifiesOnCompletion() ? true : null);
+          job -> job.contract().notifiesOnCompletion() ? true : null);
 
   /** Sent as array literals, because PostgreSQL has no jagged arrays. */
   static final ArrayColumn<NewWork, String> HEADERS =
-      column("headers", SQLDataType.CLOB, work -> headers(work.request().headers()));
-
-  static final ArrayColumn<NewWork, Long> MAX_AGE =
-      duration("max_age", work -> work.contract().maxAge());
+      column("headers", SQLDataType.CLOB, job -> headers(job.request().headers()));
 
   static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
-      column(CONTRACT.NAME, work -> work.contract().name());
-  static final ArrayColumn<NewWork, String> CONTRACT_VERSION =
-      column(CONTRACT.VERSION, work -> work.contract().version());
-  static final ArrayColumn<NewWork, String> PAYLOAD_FORMAT =
-      column(CONTRACT.PAYLOAD_FORMAT, work -> work.contract().payloadFormat());
-  static final ArrayColumn<NewWork, String> RESULT_FORMAT =
-      column(CONTRACT.RESULT_FORMAT, work -> work.contract().resultFormat());
-  static final ArrayColumn<NewWork, String> PROVIDER_SAFETY =
-      column("provider_safety", SQLDataType.CLOB, work -> work.contract().providerSafety());
-  static final ArrayColumn<NewWork, Integer> MAX_ATTEMPTS =
-      column(CONTRACT.MAX_ATTEMPTS, work -> work.contract().maxAttempts());
-  static final ArrayColumn<NewWork, Long> RETRY_INITIAL =
-      duration("retry_initial", work -> work.contract().retry().initialDelay());
-  static final ArrayColumn<NewWork, Long> RETRY_MAXIMUM =
-      duration("retry_maximum", work -> work.contract().retry().maxDelay());
-  static final ArrayColumn<NewWork, Long> LEASE_DURATION =
-      duration("lease_duration", work -> work.contract().lease());
-  static final ArrayColumn<NewWork, Long> ATTEMPT_TIMEOUT =
-      duration("attempt_timeout", work -> work.contract().timeout());
-  static final ArrayColumn<NewWork, Long> IDEMPOTENCY_WINDOW =
-      duration("idempotency_window", work -> work.contract().idempotencyWindow());
-  static final ArrayColumn<NewWork, Double> RETRY_JITTER =
-      column(CONTRACT.RETRY_JITTER, work -> work.contract().retry().jitter());
-
-  /** Sent as array literals, like {@link #HEADERS}. */
-  static final ArrayColumn<NewWork, String> ATTEMPT_OFFSETS =
-      column("attempt_offsets", SQLDataType.CLOB, work -> offsets(work.contract()));
+      column(CONTRACT.NAME, job -> job.contract().name());
 
   static final ArrayTable<NewWork> JOBS =
       new ArrayTable<>(
@@ -118,50 +89,21 @@ final class RequestTable {
           List.of(
               WORK_ID, SCOPE_KEY, SCOPE_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, FINGERPRINT, DEADLINE));
 
-  static final ArrayTable<NewWork> SCOPES = new ArrayTable<>(List.of(SCOPE_KEY, SCOPE_ID));
-
-  static final ArrayTable<NewWork> CONTRACTS =
-      new ArrayTable<>(
-          List.of(
-              CONTRACT_KEY,
-              CONTRACT_NAME,
-              CONTRACT_VERSION,
-              PAYLOAD_FORMAT,
-              RESULT_FORMAT,
-              PROVIDER_SAFETY,
-              MAX_ATTEMPTS,
-              RETRY_INITIAL,
-              RETRY_MAXIMUM,
-              MAX_AGE,
-              ATTEMPT_OFFSETS,
-              LEASE_DURATION,
-              ATTEMPT_TIMEOUT,
-              IDEMPOTENCY_WINDOW,
-              RETRY_JITTER,
-              NOTIFY_ON_COMPLETION));
-
-  static final ArrayTable<NewWork> ALL =
-      new ArrayTable<>(
-          Stream.of(JOBS, SCOPES, CONTRACTS)
-              .flatMap(table -> table.columns().stream())
-              .distinct()
-              .toList());
-
   private RequestTable() {}
 
-  private static <T> ArrayColumn<NewWork, T> column(
-      TableField<?, T> field, Function<NewWork, ? extends @Nullable T> value) {
+  static <T> ArrayColumn<NewWork, T> column(
+      Field<T> field, Function<NewWork, ? extends @Nullable T> value) {
     return column(field.getName(), field.getDataType(), value);
   }
 
-  private static <T> ArrayColumn<NewWork, T> column(
+  static <T> ArrayColumn<NewWork, T> column(
       String name, DataType<T> type, Function<NewWork, ? extends @Nullable T> value) {
     return ArrayColumn.of(ALIAS, name, type, value);
   }
 
-  private static ArrayColumn<NewWork, Long> duration(
+  static ArrayColumn<NewWork, Long> duration(
       String name, Function<NewWork, @Nullable Duration> value) {
-    return column(name, SQLDataType.BIGINT, work -> ArrayColumn.micros(value.apply(work)));
+    return column(name, SQLDataType.BIGINT, job -> ArrayColumn.micros(value.apply(job)));
   }
 
   /** Lower ranks are claimed first. Returns null for the default priority. */
@@ -184,14 +126,6 @@ final class RequestTable {
         : headers.entrySet().stream()
             .flatMap(header -> Stream.of(header.getKey(), header.getValue()))
             .map(text -> '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"')
-            .collect(Collectors.joining(",", "{", "}"));
-  }
-
-  private static @Nullable String offsets(ContractRow contract) {
-    return contract.attemptOffsets().isEmpty()
-        ? null
-        : contract.attemptOffsets().stream()
-            .map(offset -> String.valueOf(ArrayColumn.micros(offset)))
             .collect(Collectors.joining(",", "{", "}"));
   }
 }

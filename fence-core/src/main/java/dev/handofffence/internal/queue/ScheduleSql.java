@@ -3,7 +3,6 @@ package dev.handofffence.internal.queue;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.sql.SessionSettings.clock;
-import static dev.handofffence.internal.sql.Times.since1970;
 import static org.jooq.impl.DSL.deleteFrom;
 import static org.jooq.impl.DSL.excluded;
 import static org.jooq.impl.DSL.field;
@@ -29,6 +28,10 @@ import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.InsertOnDuplicateStep;
@@ -40,7 +43,7 @@ import org.jooq.impl.SQLDataType;
 final class ScheduleSql {
   static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
-  static final Param<Double> NEXT_AT = param("next_at", SQLDataType.DOUBLE);
+  static final Param<Instant> NEXT_AT = param("next_at", SQLDataType.INSTANT);
   static final Param<String> NEXT_LABEL = param("next_label", SQLDataType.CLOB);
 
   static final Condition IS_TARGET = SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY).and(SCHEDULE.NAME.eq(NAME));
@@ -48,17 +51,21 @@ final class ScheduleSql {
   /** The current time on the schedule's clock. */
   static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
 
-  private static final Param<String> CONTRACT_NAME = param("contract_name", SQLDataType.CLOB);
-  private static final Param<String> CONTRACT_VERSION = param("contract_version", SQLDataType.CLOB);
-  private static final Param<String> PAYLOAD_FORMAT = param("payload_format", SQLDataType.CLOB);
-  private static final Param<String> EXPRESSION = param("expression", SQLDataType.CLOB);
-  private static final Param<String> ZONE = param("zone", SQLDataType.CLOB);
-  private static final Param<String> CATCH_UP = param("catch_up", SQLDataType.CLOB);
-  private static final Param<String> OVERLAP = param("overlap", SQLDataType.CLOB);
-  private static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.CLOB);
-  private static final Param<byte[]> PAYLOAD = param("payload", SQLDataType.BLOB);
-  private static final Param<Double> STARTS_AT = param("starts_at", SQLDataType.DOUBLE);
-  private static final Param<Boolean> DECLARED = param("declared", SQLDataType.BOOLEAN);
+  private static final Param<String> SCOPE_ID = parameter(SCOPE.SCOPE_ID);
+
+  /** The columns that hold the application's definition of a schedule. Saving overwrites them. */
+  private static final List<Field<?>> DEFINITION =
+      List.of(
+          SCHEDULE.CONTRACT_NAME,
+          SCHEDULE.CONTRACT_VERSION,
+          SCHEDULE.PAYLOAD_FORMAT,
+          SCHEDULE.EXPRESSION,
+          SCHEDULE.ZONE,
+          SCHEDULE.CATCH_UP,
+          SCHEDULE.OVERLAP,
+          SCHEDULE.PAYLOAD,
+          SCHEDULE.DECLARED,
+          SCHEDULE.STARTS_AT);
 
   private static final Field<Instant> SAVED_AT =
       DSL.coalesce(field(select(NOW).from(SCHEDULE).where(IS_TARGET)), clock()).as("saved_at");
@@ -67,7 +74,7 @@ final class ScheduleSql {
           select(SCOPE.SCOPE_ID, SCOPE.DISABLED_AT, SAVED_AT)
               .from(SCOPE)
               .where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
-  private static final Script PREPARE =
+  private static final Script ENSURE_SCOPE =
       Script.of(
           Statement.of(
               insertInto(SCOPE)
@@ -99,7 +106,7 @@ final class ScheduleSql {
   static Results save(Connection transaction, Schedule schedule, NewWork template, Origin origin)
       throws SQLException {
     Binds binds = target(template.scope(), schedule.name());
-    Row scope = send(transaction, PREPARE, binds).of(READ_SCOPE).single();
+    Row scope = RoundTrip.execute(transaction, ENSURE_SCOPE, binds).of(READ_SCOPE).single();
     if (!scope.get(SCOPE.SCOPE_ID).equals(template.scope())) {
       throw new FenceException(Problem.SCOPE_COLLISION);
     } else if (scope.get(SCOPE.DISABLED_AT) != null) {
@@ -109,23 +116,23 @@ final class ScheduleSql {
     PlannedRun next =
         Recurrence.of(schedule.expression(), zone, schedule.start()).next(scope.get(SAVED_AT));
     binds
-        .set(CONTRACT_NAME, template.contract().name())
-        .set(CONTRACT_VERSION, template.contract().version())
-        .set(PAYLOAD_FORMAT, template.contract().payloadFormat())
-        .set(PAYLOAD, template.payload())
-        .set(EXPRESSION, schedule.expression())
-        .set(ZONE, zone)
-        .set(STARTS_AT, seconds(schedule.start()))
-        .set(CATCH_UP, schedule.catchUp().name())
-        .set(OVERLAP, schedule.overlap().name())
-        .set(DECLARED, origin != Origin.APPLICATION)
-        .set(NEXT_AT, seconds(next.at()))
+        .set(parameter(SCHEDULE.CONTRACT_NAME), template.contract().name())
+        .set(parameter(SCHEDULE.CONTRACT_VERSION), String.valueOf(template.contract().version()))
+        .set(parameter(SCHEDULE.PAYLOAD_FORMAT), template.contract().payloadCodec().format())
+        .set(parameter(SCHEDULE.PAYLOAD), template.payload())
+        .set(parameter(SCHEDULE.EXPRESSION), schedule.expression())
+        .set(parameter(SCHEDULE.ZONE), zone)
+        .set(parameter(SCHEDULE.STARTS_AT), schedule.start())
+        .set(parameter(SCHEDULE.CATCH_UP), schedule.catchUp().name())
+        .set(parameter(SCHEDULE.OVERLAP), schedule.overlap().name())
+        .set(parameter(SCHEDULE.DECLARED), origin != Origin.APPLICATION)
+        .set(NEXT_AT, next.at())
         .set(NEXT_LABEL, next.label());
-    return send(transaction, origin == Origin.RUNNING_WORKER ? INSERT : UPSERT, binds);
+    return RoundTrip.execute(transaction, origin == Origin.RUNNING_WORKER ? INSERT : UPSERT, binds);
   }
 
   static boolean delete(Connection transaction, String scope, String name) throws SQLException {
-    return !send(transaction, Script.of(DELETE), target(scope, name)).of(DELETE).isEmpty();
+    return !RoundTrip.query(transaction, DELETE, target(scope, name)).isEmpty();
   }
 
   static Binds target(String scope, String name) {
@@ -137,60 +144,49 @@ final class ScheduleSql {
     return field("({0} - {1})", SQLDataType.INSTANT, planned, SCHEDULE.CLOCK_OFFSET);
   }
 
-  static double seconds(Instant time) {
-    return (double) time.getEpochSecond();
+  /** Returns a parameter with the name and type of a column. */
+  private static <T> Param<T> parameter(Field<T> column) {
+    return param(column.getName(), column.getDataType());
   }
 
-  static Results send(Connection connection, Script script, Binds binds) throws SQLException {
-    return new RoundTrip().add(script, binds).send(connection, null);
+  /** Assigns a value to each column of {@link #DEFINITION}. */
+  private static Map<Field<?>, Field<?>> definition(UnaryOperator<Field<?>> valueOfColumn) {
+    Map<Field<?>, Field<?>> values = new LinkedHashMap<>();
+    DEFINITION.forEach(column -> values.put(column, valueOfColumn.apply(column)));
+    return values;
   }
 
   private static InsertOnDuplicateStep<?> insert() {
     return insertInto(SCHEDULE)
         .set(SCHEDULE.SCOPE_KEY, SCOPE_KEY)
         .set(SCHEDULE.NAME, NAME)
-        .set(SCHEDULE.CONTRACT_NAME, CONTRACT_NAME)
-        .set(SCHEDULE.CONTRACT_VERSION, CONTRACT_VERSION)
-        .set(SCHEDULE.PAYLOAD_FORMAT, PAYLOAD_FORMAT)
-        .set(SCHEDULE.EXPRESSION, EXPRESSION)
-        .set(SCHEDULE.ZONE, ZONE)
-        .set(SCHEDULE.CATCH_UP, CATCH_UP)
-        .set(SCHEDULE.OVERLAP, OVERLAP)
-        .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
-        .set(SCHEDULE.PAYLOAD, PAYLOAD)
-        .set(SCHEDULE.DECLARED, DECLARED)
-        .set(SCHEDULE.STARTS_AT, since1970(STARTS_AT))
+        .set(definition(ScheduleSql::parameter))
         .set(SCHEDULE.CHANGED_AT, clock())
-        .set(SCHEDULE.NEXT_AT, since1970(NEXT_AT))
-        .set(SCHEDULE.DUE_AT, since1970(NEXT_AT));
+        .set(SCHEDULE.NEXT_AT, NEXT_AT)
+        .set(SCHEDULE.NEXT_LABEL, NEXT_LABEL)
+        .set(SCHEDULE.DUE_AT, NEXT_AT);
   }
 
   /** Keeps the next run if the timing is unchanged or the run is already due. */
   private static Statement upsert() {
     Condition sameTiming =
         row(SCHEDULE.EXPRESSION, SCHEDULE.ZONE, SCHEDULE.STARTS_AT)
-            .eq(EXPRESSION, ZONE, since1970(STARTS_AT));
+            .eq(
+                excluded(SCHEDULE.EXPRESSION),
+                excluded(SCHEDULE.ZONE),
+                excluded(SCHEDULE.STARTS_AT));
     // Unlike the clock, this has the same value for every column.
     Field<Instant> now =
         Times.plus(
             SessionSettings.function("statement_timestamp", SQLDataType.INSTANT),
             SCHEDULE.CLOCK_OFFSET);
     Condition keepsRun = sameTiming.or(SCHEDULE.NEXT_AT.le(now));
-    Field<Instant> nextAt = DSL.when(keepsRun, SCHEDULE.NEXT_AT).otherwise(since1970(NEXT_AT));
+    Field<Instant> nextAt = DSL.when(keepsRun, SCHEDULE.NEXT_AT).otherwise(NEXT_AT);
     return Statement.of(
         insert()
             .onConflict(SCHEDULE.SCOPE_KEY, SCHEDULE.NAME)
             .doUpdate()
-            .set(SCHEDULE.CONTRACT_NAME, excluded(SCHEDULE.CONTRACT_NAME))
-            .set(SCHEDULE.CONTRACT_VERSION, excluded(SCHEDULE.CONTRACT_VERSION))
-            .set(SCHEDULE.PAYLOAD_FORMAT, excluded(SCHEDULE.PAYLOAD_FORMAT))
-            .set(SCHEDULE.EXPRESSION, excluded(SCHEDULE.EXPRESSION))
-            .set(SCHEDULE.ZONE, excluded(SCHEDULE.ZONE))
-            .set(SCHEDULE.CATCH_UP, excluded(SCHEDULE.CATCH_UP))
-            .set(SCHEDULE.OVERLAP, excluded(SCHEDULE.OVERLAP))
-            .set(SCHEDULE.PAYLOAD, excluded(SCHEDULE.PAYLOAD))
-            .set(SCHEDULE.DECLARED, excluded(SCHEDULE.DECLARED))
-            .set(SCHEDULE.STARTS_AT, excluded(SCHEDULE.STARTS_AT))
+            .set(definition(DSL::excluded))
             .set(SCHEDULE.CHANGED_AT, DSL.when(sameTiming, SCHEDULE.CHANGED_AT).otherwise(now))
             .set(SCHEDULE.NEXT_AT, nextAt)
             .set(SCHEDULE.NEXT_LABEL, DSL.when(keepsRun, SCHEDULE.NEXT_LABEL).otherwise(NEXT_LABEL))

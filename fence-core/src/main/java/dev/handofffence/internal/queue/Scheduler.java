@@ -7,7 +7,6 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkState;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.jdbc.UnusableStoreException;
@@ -131,7 +130,7 @@ public final class Scheduler {
               return due.isPresent();
             });
     for (NewWork job : jobs) {
-      context.listener().notifyEnqueued(job.scope(), job.request(), job.id(), WorkState.READY);
+      context.listener().notifyEnqueued(job.scope(), job.request(), job.id());
     }
     return found;
   }

@@ -1,9 +1,12 @@
 package dev.handofffence.internal.queue;
 
-import dev.handofffence.FenceException;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
@@ -23,7 +26,7 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
     return OwnTransaction.run(
         connection,
         transaction -> {
-          requireUsable(ScopeWriteSql.begin(transaction, scopeKey));
+          lockAndVerify(transaction, ScopeWriteSql.BEGIN);
           return change.apply(transaction);
         });
   }
@@ -38,7 +41,7 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
    */
   T inSavepoint(Connection transaction) throws SQLException {
     long deadline = System.nanoTime() + MAX_DEADLOCK_WAIT.toNanos();
-    int otherDeadlocks = 0;
+    int deadlocksWithoutHandoff = 0;
     while (true) {
       try {
         return tryInSavepoint(transaction);
@@ -46,7 +49,8 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
         if (!DEADLOCK.equals(e.getSQLState()) || System.nanoTime() - deadline > 0) {
           throw e;
         }
-        if (!ScopeWriteSql.isHandoffBlocked(transaction) && ++otherDeadlocks > 1) {
+        Rows blockedHandoffs = RoundTrip.query(transaction, ScopeWriteSql.BLOCKED_HANDOFFS);
+        if (blockedHandoffs.isEmpty() && ++deadlocksWithoutHandoff > 1) {
           throw e;
         }
       }
@@ -55,10 +59,9 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
 
   private T tryInSavepoint(Connection transaction) throws SQLException {
     try {
-      Results entered = ScopeWriteSql.enter(transaction, scopeKey);
-      requireUsable(entered);
+      lockAndVerify(transaction, ScopeWriteSql.BEGIN_SAVEPOINT);
       T result = change.apply(transaction);
-      ScopeWriteSql.leave(transaction, entered);
+      RoundTrip.execute(transaction, ScopeWriteSql.END_SAVEPOINT, new Binds());
       return result;
     } catch (SQLException | RuntimeException failure) {
       ScopeWriteSql.SAVEPOINT.undo(transaction, failure);
@@ -66,11 +69,9 @@ record ScopeWrite<T>(StoreIdentity store, long scopeKey, SqlFunction<T> change) 
     }
   }
 
-  private void requireUsable(Results results) {
-    StoreCheck.problem(StoreSql.store(results.of(StoreSql.READ)), store)
-        .ifPresent(
-            problem -> {
-              throw new FenceException(problem);
-            });
+  private void lockAndVerify(Connection transaction, Script begin) throws SQLException {
+    Binds binds = new Binds().set(ScopeWriteSql.SCOPE_KEY, scopeKey);
+    Results results = RoundTrip.execute(transaction, begin, binds);
+    StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), store);
   }
 }

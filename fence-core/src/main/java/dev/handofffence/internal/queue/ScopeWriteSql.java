@@ -6,20 +6,14 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.PlannerSql;
-import dev.handofffence.internal.sql.Results;
-import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
-import java.sql.Connection;
-import java.sql.SQLException;
-import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
@@ -28,11 +22,13 @@ final class ScopeWriteSql {
 
   static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_write");
 
-  private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
-  private static final Param<String> CALLERS_SCOPES = param("callers_scopes", SQLDataType.VARCHAR);
-  private static final Field<String> SCOPES =
-      SessionSettings.ownSetting(StoreSql.SCOPES).as("scopes");
-  private static final Statement READ_SCOPES = Statement.ofRows(select(SCOPES));
+  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+
+  /**
+   * The setting that holds the caller's scopes during the write. {@link StoreSql#SAVE_SCOPES}
+   * cannot be used here, because a job lookup inside the write would overwrite the saved value.
+   */
+  private static final String SAVED_SCOPES = "durable.scopes_before_write";
 
   /** Long enough to wait for an open handoff, which locks its job until it commits. */
   private static final String LOCK_TIMEOUT = "10s";
@@ -48,7 +44,7 @@ final class ScopeWriteSql {
                   StoreSql.requireCurrentSnapshot(array(SCOPE_KEY)))),
           StoreSql.READ);
 
-  private static final Script BEGIN =
+  static final Script BEGIN =
       Script.of(
               StoreSql.SET_READ_COMMITTED,
               Statement.of(
@@ -58,17 +54,21 @@ final class ScopeWriteSql {
                       .select(PlannerSql.USE_INDEXES)))
           .then(LOCK);
 
-  private static final Script ENTER =
-      Script.of(SAVEPOINT.set(), READ_SCOPES, PlannerSql.OVERRIDE).then(LOCK);
-
-  private static final Script LEAVE =
+  static final Script BEGIN_SAVEPOINT =
       Script.of(
-          Statement.of(select(SessionSettings.setLocally(StoreSql.SCOPES, CALLERS_SCOPES))),
+              SAVEPOINT.set(),
+              Statement.of(select(SessionSettings.copy(StoreSql.SCOPES, SAVED_SCOPES))),
+              PlannerSql.OVERRIDE)
+          .then(LOCK);
+
+  static final Script END_SAVEPOINT =
+      Script.of(
+          Statement.of(select(SessionSettings.copy(SAVED_SCOPES, StoreSql.SCOPES))),
           PlannerSql.RESTORE,
           SAVEPOINT.release());
 
   /** Recognizes a handoff by its locking read of a permit. */
-  private static final Statement BLOCKED_HANDOFFS =
+  static final Statement BLOCKED_HANDOFFS =
       Statement.ofRows(
           resultQuery(
                   """
@@ -80,31 +80,4 @@ final class ScopeWriteSql {
               .coerce(Columns.named("pid", SQLDataType.INTEGER)));
 
   private ScopeWriteSql() {}
-
-  /** Starts a transaction that the library owns, acquires the locks and reads the store row. */
-  static Results begin(Connection transaction, long scopeKey) throws SQLException {
-    return send(transaction, BEGIN, new Binds().set(SCOPE_KEY, scopeKey));
-  }
-
-  /** Like {@link #begin}, but sets a savepoint and keeps the caller's timeouts. */
-  static Results enter(Connection transaction, long scopeKey) throws SQLException {
-    return send(transaction, ENTER, new Binds().set(SCOPE_KEY, scopeKey));
-  }
-
-  /** Keeps the writes and locks, and restores the caller's settings. */
-  static void leave(Connection transaction, Results entered) throws SQLException {
-    send(
-        transaction,
-        LEAVE,
-        new Binds().set(CALLERS_SCOPES, entered.of(READ_SCOPES).single().get(SCOPES)));
-  }
-
-  static boolean isHandoffBlocked(Connection transaction) throws SQLException {
-    return !RoundTrip.query(transaction, BLOCKED_HANDOFFS).isEmpty();
-  }
-
-  private static Results send(Connection transaction, Script script, Binds binds)
-      throws SQLException {
-    return new RoundTrip().add(script, binds).send(transaction, null);
-  }
 }

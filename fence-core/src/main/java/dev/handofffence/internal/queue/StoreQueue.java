@@ -38,7 +38,7 @@ public final class StoreQueue implements WorkQueue {
   private final QueueTransactions transactions;
 
   StoreQueue(QueueContext context) {
-    this(context, DEFAULT_SCOPE, new QueueTransactions(context));
+    this(context, DEFAULT_SCOPE, new QueueTransactions(context, null, null));
   }
 
   private StoreQueue(QueueContext context, String scope, QueueTransactions transactions) {
@@ -105,7 +105,10 @@ public final class StoreQueue implements WorkQueue {
 
   @Override
   public List<EnqueueResult> enqueueAllAndCommit(List<? extends WorkRequest<?, ?>> requests) {
-    requireNoTransaction();
+    if (transactions.isActive()) {
+      throw CallersTransaction.required(
+          "enqueueAndCommit() cannot be called inside a transaction. Use enqueue() to join it.");
+    }
     List<WorkRequest<?, ?>> intercepted = intercept(requests);
     return notifyListeners(intercepted, context.enqueuer().enqueueAndCommit(scope, intercepted));
   }
@@ -115,17 +118,10 @@ public final class StoreQueue implements WorkQueue {
     for (int i = 0; i < results.size(); i++) {
       EnqueueResult work = results.get(i);
       if (!work.isDuplicate()) {
-        context.listener().notifyEnqueued(scope, requests.get(i), work.workId(), work.state());
+        context.listener().notifyEnqueued(scope, requests.get(i), work.workId());
       }
     }
     return results;
-  }
-
-  private void requireNoTransaction() {
-    if (transactions.isActive()) {
-      throw CallersTransaction.required(
-          "enqueueAndCommit() cannot be called inside a transaction. Use enqueue() to join it.");
-    }
   }
 
   private List<WorkRequest<?, ?>> intercept(List<? extends WorkRequest<?, ?>> requests) {

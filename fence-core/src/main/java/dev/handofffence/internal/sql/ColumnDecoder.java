@@ -25,7 +25,7 @@ import org.postgresql.util.PGInterval;
 
 /** Decodes one result column. The decoder is chosen by type when the statement is built. */
 @FunctionalInterface
-public interface ColumnDecoder {
+interface ColumnDecoder {
 
   /** Decoders by database type, before the field's converter is applied. */
   Map<Class<?>, ColumnDecoder> BY_TYPE =

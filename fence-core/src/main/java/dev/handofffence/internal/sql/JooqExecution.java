@@ -4,7 +4,6 @@ import dev.handofffence.internal.log.Failures;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jooq.Configuration;
 import org.jooq.ExecuteContext;
 import org.jooq.ExecuteListener;
@@ -33,9 +32,9 @@ final class JooqExecution implements ExecuteListener {
 
   private final PreparedStatement statement;
   private final String sql;
-  private final Action before;
-  private final Action after;
-  private final Runnable onFailure;
+  private final Action beforeExecute;
+  private final Action readResults;
+  private final Runnable afterExecute;
   private Phase phase = Phase.PREPARING;
   private @Nullable SQLException sqlFailure;
   private @Nullable RuntimeException failure;
@@ -54,12 +53,16 @@ final class JooqExecution implements ExecuteListener {
   }
 
   JooqExecution(
-      PreparedStatement statement, String sql, Action before, Action after, Runnable onFailure) {
+      PreparedStatement statement,
+      String sql,
+      Action beforeExecute,
+      Runnable afterExecute,
+      Action readResults) {
     this.statement = statement;
     this.sql = sql;
-    this.before = before;
-    this.after = after;
-    this.onFailure = onFailure;
+    this.beforeExecute = beforeExecute;
+    this.readResults = readResults;
+    this.afterExecute = afterExecute;
   }
 
   /**
@@ -68,11 +71,11 @@ final class JooqExecution implements ExecuteListener {
    * @return false when a listener threw before anything was sent
    * @throws SQLException the driver's exception, even if a listener translated it
    */
-  boolean execute(Configuration jooq, Object[] values) throws SQLException {
+  boolean execute(Configuration jooq, String template, List<Object> values) throws SQLException {
     try {
       jooq.derive(surround(jooq.executeListenerProviders()))
           .dsl()
-          .execute("{0}", prerendered(values));
+          .execute("{0}", prerendered(template, values));
     } catch (RuntimeException e) {
       if (sqlFailure != null) {
         throw sqlFailure;
@@ -88,19 +91,17 @@ final class JooqExecution implements ExecuteListener {
   }
 
   /** Bypasses jOOQ's plain SQL parser, which costs more than the round trip itself. */
-  private QueryPart prerendered(Object[] values) {
-    List<Param<Object>> parameters = Stream.of(values).map(DSL::val).toList();
+  private static QueryPart prerendered(String template, List<Object> values) {
+    String[] fragments = template.split(Statement.PARAMETER_MARKER, -1);
+    List<Param<Object>> parameters = values.stream().map(DSL::val).toList();
     return CustomField.of(
         "script",
         SQLDataType.OTHER,
         context -> {
-          int start = 0;
-          for (Param<Object> parameter : parameters) {
-            int placeholder = sql.indexOf('?', start);
-            context.sql(sql.substring(start, placeholder)).visit(parameter);
-            start = placeholder + 1;
+          context.sql(fragments[0]);
+          for (int i = 0; i < parameters.size(); i++) {
+            context.visit(parameters.get(i)).sql(fragments[i + 1]);
           }
-          context.sql(sql.substring(start));
         });
   }
 
@@ -138,14 +139,15 @@ final class JooqExecution implements ExecuteListener {
       phase = Phase.NOTIFYING;
     } else {
       phase = Phase.EXECUTING;
-      run(before);
+      run(beforeExecute);
     }
   }
 
   @Override
   public void executeEnd(ExecuteContext context) {
     if (phase == Phase.EXECUTING) {
-      run(after);
+      afterExecute.run();
+      run(readResults);
       phase = Phase.SUCCEEDED;
     }
   }
@@ -154,7 +156,7 @@ final class JooqExecution implements ExecuteListener {
   public void exception(ExecuteContext context) {
     if (phase == Phase.EXECUTING) {
       phase = Phase.FAILED;
-      onFailure.run();
+      afterExecute.run();
       failure = context.exception();
       if (sqlFailure == null) {
         sqlFailure = context.sqlException();

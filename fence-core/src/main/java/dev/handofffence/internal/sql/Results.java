@@ -1,15 +1,17 @@
 package dev.handofffence.internal.sql;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The results of one round trip, looked up by the statement that produced them. */
 public final class Results {
 
-  private final List<Rows> results;
+  private final Map<Statement, List<Rows>> rowsByQuery = new HashMap<>();
 
-  Results(List<Rows> results) {
-    this.results = results;
+  void add(Statement query, Rows rows) {
+    rowsByQuery.computeIfAbsent(query, unused -> new ArrayList<>()).add(rows);
   }
 
   /**
@@ -28,12 +30,6 @@ public final class Results {
 
   /** Returns one result for each execution of a query, in order; empty if it was not executed. */
   public List<Rows> all(Statement query) {
-    List<Rows> found = new ArrayList<>(1);
-    for (Rows rows : results) {
-      if (rows.isResultOf(query)) {
-        found.add(rows);
-      }
-    }
-    return found;
+    return rowsByQuery.getOrDefault(query, List.of());
   }
 }

@@ -1,8 +1,10 @@
 package dev.handofffence.internal.sql;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
+
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +38,7 @@ public final class RoundTrip {
   /** Leaves the driver's {@code prepareThreshold} unchanged. */
   private static final int DEFAULT_THRESHOLD = -1;
 
-  private static final int NEVER = 0;
+  private static final int NEVER_PREPARE = 0;
 
   private final List<Part> parts = new ArrayList<>(1);
 
@@ -75,7 +77,8 @@ public final class RoundTrip {
 
   /** Sends through the session's jOOQ configuration, if it has one. */
   public Results send(SqlSession session, @Nullable StatementGuard guard) throws SQLException {
-    return send(session, guard, parts.size() > MAX_PREPARED_SCRIPTS ? NEVER : DEFAULT_THRESHOLD);
+    return send(
+        session, guard, parts.size() > MAX_PREPARED_SCRIPTS ? NEVER_PREPARE : DEFAULT_THRESHOLD);
   }
 
   /**
@@ -89,117 +92,85 @@ public final class RoundTrip {
   /** Like {@link #executePrepared(Connection)}, with a session and a cancellation guard. */
   public Results executePrepared(SqlSession session, @Nullable StatementGuard guard)
       throws SQLException {
-    return send(session, guard, 1);
+    return send(session, guard, /* threshold= */ 1);
   }
 
   private Results send(SqlSession session, @Nullable StatementGuard guard, int threshold)
       throws SQLException {
-    List<Rows> results = new ArrayList<>(4);
-
-    if (!sendThroughJooq(session, guard, threshold, results)) {
-      send(session.connection(), guard, threshold, results);
+    int statements = parts.stream().mapToInt(part -> part.script.statements().size()).sum();
+    if (statements > MAX_STATEMENTS) {
+      throw new IllegalStateException(
+          statements + " statements exceed the maximum of " + MAX_STATEMENTS + " per round trip");
     }
-    return new Results(results);
-  }
-
-  private void send(
-      Connection connection, @Nullable StatementGuard guard, int threshold, List<Rows> results)
-      throws SQLException {
-    checkStatementCount();
-    try (PreparedStatement statement = connection.prepareStatement(text())) {
-      prepare(statement, threshold);
-      enter(statement, guard);
+    String sql = text();
+    Results results = new Results();
+    Configuration jooq = session.jooq();
+    if (jooq != null) {
+      try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
+        JooqExecution execution =
+            new JooqExecution(
+                statement,
+                sql,
+                () -> beforeExecute(statement, guard, threshold),
+                () -> exit(guard),
+                () -> readResults(statement, results));
+        if (execution.execute(jooq, template(), values())) {
+          return results;
+        }
+      } finally {
+        exit(guard);
+      }
+      // A listener threw before anything was sent. Send the statements without the listeners.
+    }
+    try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
+      beforeExecute(statement, guard, threshold);
       try {
         statement.execute();
       } finally {
         exit(guard);
       }
-      readAll(statement, results);
-    }
-  }
-
-  /** Returns false when nothing was sent. */
-  private boolean sendThroughJooq(
-      SqlSession session, @Nullable StatementGuard guard, int threshold, List<Rows> results)
-      throws SQLException {
-    Configuration jooq = session.jooq();
-    if (jooq == null) {
-      return false;
-    }
-    checkStatementCount();
-    String sql = text();
-    try (PreparedStatement statement = session.connection().prepareStatement(sql)) {
-      JooqExecution.Action before =
-          () -> {
-            prepare(statement, threshold); // binds again, with types that need no extra round trip
-            enter(statement, guard);
-          };
-      JooqExecution.Action after =
-          () -> {
-            exit(guard);
-            readAll(statement, results);
-          };
-      return new JooqExecution(statement, sql, before, after, () -> exit(guard))
-          .execute(jooq, values());
-    } finally {
-      exit(guard);
-    }
-  }
-
-  private Object[] values() {
-    return parts.stream()
-        .flatMap(part -> part.script.parameters().stream().map(part.binds::get))
-        .toArray();
-  }
-
-  private void prepare(PreparedStatement statement, int threshold) throws SQLException {
-    statement.setFetchSize(0); // a default fetch size in the URL would add round trips
-    if (threshold != DEFAULT_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
-      setPrepareThreshold(threshold, statement.unwrap(PGStatement.class));
-    }
-    bindAll(statement);
-  }
-
-  /** Respects {@code prepareThreshold=0}, which some connection poolers require. */
-  private static void setPrepareThreshold(int threshold, PGStatement statement)
-      throws SQLException {
-    if (statement.getPrepareThreshold() != NEVER) {
-      statement.setPrepareThreshold(threshold);
-    }
-  }
-
-  private void checkStatementCount() {
-    int statements = 0;
-    for (int i = 0; i < parts.size(); i++) {
-      statements += parts.get(i).script.statements().size();
-    }
-    if (statements > MAX_STATEMENTS) {
-      throw new IllegalStateException(
-          statements
-              + " statements are too many for one round trip; the maximum is "
-              + MAX_STATEMENTS);
+      readResults(statement, results);
+      return results;
     }
   }
 
   private String text() {
-    if (parts.size() == 1) {
-      return parts.get(0).script.text();
-    }
-    return String.join(";\n", parts.stream().map(part -> part.script.text()).toList());
+    return parts.size() == 1
+        ? parts.get(0).script.text()
+        : parts.stream().map(part -> part.script.text()).collect(joining(";\n"));
   }
 
-  private void bindAll(PreparedStatement statement) throws SQLException {
+  private String template() {
+    return parts.stream()
+        .flatMap(part -> part.script.statements().stream())
+        .map(Statement::template)
+        .collect(joining(";\n"));
+  }
+
+  private List<Object> values() {
+    return parts.stream()
+        .flatMap(part -> part.script.parameters().stream().map(part.binds::get))
+        .toList();
+  }
+
+  /** Configures the statement, binds its parameters and makes it cancelable. */
+  private void beforeExecute(
+      PreparedStatement statement, @Nullable StatementGuard guard, int threshold)
+      throws SQLException {
+    statement.setFetchSize(0); // a default fetch size in the URL would add round trips
+    if (threshold != DEFAULT_THRESHOLD && statement.isWrapperFor(PGStatement.class)) {
+      PGStatement unwrapped = statement.unwrap(PGStatement.class);
+      // Keep prepareThreshold=0 if it is configured, because some connection poolers require it.
+      if (unwrapped.getPrepareThreshold() != NEVER_PREPARE) {
+        unwrapped.setPrepareThreshold(threshold);
+      }
+    }
     int index = 1;
-    for (int i = 0; i < parts.size(); i++) {
-      Part part = parts.get(i);
+    for (Part part : parts) {
       for (String parameter : part.script.parameters()) {
         part.binds.bind(statement, index++, parameter);
       }
     }
-  }
-
-  private static void enter(PreparedStatement statement, @Nullable StatementGuard guard)
-      throws SQLException {
     if (guard != null && !guard.enter(statement.getConnection().unwrap(PGConnection.class))) {
       throw new CancellationException("Canceled before the statement was sent");
     }
@@ -211,13 +182,13 @@ public final class RoundTrip {
     }
   }
 
-  private void readAll(PreparedStatement statement, List<Rows> results) throws SQLException {
+  private void readResults(PreparedStatement statement, Results results) throws SQLException {
     Replication.requireConfirmed(statement.getWarnings());
-    for (int i = 0; i < parts.size(); i++) {
-      for (Statement sent : parts.get(i).script.statements()) {
-        RowDecoder decoder = sent.rows();
+    for (Part part : parts) {
+      for (Statement sent : part.script.statements()) {
+        RowDecoder decoder = sent.decoder();
         if (decoder != null) {
-          results.add(decoder.decode(requireRows(statement.getResultSet())));
+          results.add(sent, decoder.decode(requireNonNull(statement.getResultSet(), "result set")));
         }
         statement.getMoreResults();
       }
@@ -225,12 +196,5 @@ public final class RoundTrip {
     if (statement.getResultSet() != null || statement.getUpdateCount() != -1) {
       throw new IllegalStateException("More results than statements");
     }
-  }
-
-  private static ResultSet requireRows(@Nullable ResultSet rows) {
-    if (rows == null) {
-      throw new IllegalStateException("A query returned no result set");
-    }
-    return rows;
   }
 }

@@ -10,12 +10,10 @@ public final class Row {
 
   private final RowDecoder decoder;
   private final @Nullable Object[] values;
-  private final int offset;
 
-  Row(RowDecoder decoder, @Nullable Object[] values, int offset) {
+  Row(RowDecoder decoder, @Nullable Object[] values) {
     this.decoder = decoder;
     this.values = values;
-    this.offset = offset;
   }
 
   /**
@@ -25,14 +23,13 @@ public final class Row {
    */
   @SuppressWarnings({"unchecked", "NullAway"}) // the decoder was chosen for the field's type
   public <T> T get(Field<T> field) {
-    return (T) values[offset + decoder.indexOf(field)];
+    return (T) values[decoder.indexOf(field)];
   }
 
   /** Copies the selected columns of a table into its generated record, and returns the record. */
   public <R extends TableRecord<R>> R into(R record) {
-    for (int i = 0; i < decoder.width(); i++) {
-      if (decoder.field(i) instanceof TableField<?, ?> field
-          && record.getTable().equals(field.getTable())) {
+    for (Field<?> column : decoder.fields()) {
+      if (column instanceof TableField<?, ?> field && record.getTable().equals(field.getTable())) {
         copy(field, record);
       }
     }

@@ -3,40 +3,31 @@ package dev.handofffence.internal.sql;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /** The unmodifiable result of a query. Each {@link Row} is a view of one shared array. */
 public final class Rows extends AbstractList<Row> {
 
-  private final RowDecoder decoder;
-  private final @Nullable Object[] values;
-  private final int size;
+  private final List<Row> rows;
 
-  Rows(RowDecoder decoder, @Nullable Object[] values, int size) {
-    this.decoder = decoder;
-    this.values = values;
-    this.size = size;
+  Rows(List<Row> rows) {
+    this.rows = rows;
   }
 
   @Override
   public Row get(int index) {
-    return new Row(decoder, values, Objects.checkIndex(index, size) * decoder.width());
+    return rows.get(index);
   }
 
   @Override
   public int size() {
-    return size;
+    return rows.size();
   }
 
   public <T> List<T> map(Function<? super Row, ? extends T> function) {
-    List<T> mapped = new ArrayList<>(size);
-    for (int i = 0; i < size; i++) {
-      mapped.add(function.apply(get(i)));
-    }
-    return mapped;
+    return rows.stream().map(function).collect(Collectors.toCollection(ArrayList::new));
   }
 
   /**
@@ -45,18 +36,14 @@ public final class Rows extends AbstractList<Row> {
    * @throws IllegalStateException unless there is exactly one
    */
   public Row single() {
-    if (size != 1) {
-      throw new IllegalStateException("Expected one row, but found " + size);
+    if (size() != 1) {
+      throw new IllegalStateException("Expected one row, but found " + size());
     }
     return get(0);
   }
 
   /** Returns the row of a query that returns at most one. */
   public Optional<Row> optional() {
-    return size == 0 ? Optional.empty() : Optional.of(single());
-  }
-
-  boolean isResultOf(Statement query) {
-    return decoder == query.rows();
+    return isEmpty() ? Optional.empty() : Optional.of(single());
   }
 }

@@ -31,6 +31,11 @@ public final class SessionSettings {
     return set(setting, value, inline(true));
   }
 
+  /** Copies the value of one custom setting to another, until the transaction ends. */
+  public static Field<String> copy(String from, String to) {
+    return setLocally(to, ownSetting(from));
+  }
+
   /** Equivalent to {@code SET LOCAL} if {@code locally} is true, and to {@code SET} otherwise. */
   public static Field<String> set(String setting, Field<String> value, Field<Boolean> locally) {
     return function("set_config", SQLDataType.VARCHAR, inline(setting), value, locally);

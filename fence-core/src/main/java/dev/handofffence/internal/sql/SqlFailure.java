@@ -7,10 +7,10 @@ import dev.handofffence.Problem;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.Map;
-import java.util.Optional;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * Translates driver exceptions by SQLSTATE. The server's message may contain application data, so
@@ -113,38 +113,27 @@ public final class SqlFailure {
    * application data, so their message and hint are included.
    */
   public static RuntimeException ofScript(String operation, SQLException failure) {
-    return scriptMessage(failure)
-        .<RuntimeException>map(
-            text ->
-                new DataAccessException(
-                    operation
-                        + " failed with SQLSTATE "
-                        + failure.getSQLState()
-                        + ". "
-                        + text
-                        + ".",
-                    failure))
-        .orElseGet(() -> ofStatement(operation, failure));
+    ServerErrorMessage error =
+        failure instanceof PSQLException server ? server.getServerErrorMessage() : null;
+    if (error == null || !isRaisedByScript(error)) {
+      return ofStatement(operation, failure);
+    }
+    String message = error.getMessage() + (error.getHint() == null ? "" : ". " + error.getHint());
+    return new DataAccessException(
+        "%s failed with SQLSTATE %s. %s.".formatted(operation, failure.getSQLState(), message),
+        failure);
   }
 
-  /** Returns the message if it comes from a RAISE in a deployment script. */
-  private static Optional<String> scriptMessage(SQLException failure) {
-    if (!(failure instanceof PSQLException server)) {
-      return Optional.empty();
-    }
-    return Optional.ofNullable(server.getServerErrorMessage())
-        .filter(error -> "exec_stmt_raise".equals(error.getRoutine()))
-        .filter(error -> isDeploymentScript(error.getWhere()))
-        .map(
-            error ->
-                error.getHint() == null
-                    ? error.getMessage()
-                    : error.getMessage() + ". " + error.getHint());
+  /** Returns whether the failure reports an undefined table or schema. */
+  public static boolean isSchemaMissing(SQLException failure) {
+    return "42P01".equals(failure.getSQLState()) || "3F000".equals(failure.getSQLState());
   }
 
   /** An application trigger would add a second line to the error context. */
-  private static boolean isDeploymentScript(@Nullable String where) {
-    return where != null
+  private static boolean isRaisedByScript(ServerErrorMessage error) {
+    String where = error.getWhere();
+    return "exec_stmt_raise".equals(error.getRoutine())
+        && where != null
         && (where.contains("inline_code_block") || where.contains("configure_citus()"))
         && !where.contains("\n");
   }
@@ -168,10 +157,8 @@ public final class SqlFailure {
           ? "timed out waiting for a connection: the pool is exhausted or the server is not responding"
           : "could not obtain a connection; check the JDBC URL";
     }
-    return "SQLSTATE "
-        + state
-        + ", "
-        + HINTS.getOrDefault(state, "the connection failed or was lost");
+    String hint = HINTS.getOrDefault(state, "the connection failed or was lost");
+    return "SQLSTATE " + state + ", " + hint;
   }
 
   /** Pools wrap the driver's exception in their own. */

@@ -1,8 +1,6 @@
 package dev.handofffence.internal.sql;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jooq.DSLContext;
 import org.jooq.Field;
@@ -23,31 +21,38 @@ import org.jspecify.annotations.Nullable;
 public final class Statement {
 
   /** The parameter prefix, which cannot occur elsewhere in the rendered SQL. */
-  private static final String PARAMETER_PREFIX = "\u0001";
+  static final String PARAMETER_MARKER = "\u0001";
 
-  private static final Pattern NAMED_PARAMETER = Pattern.compile(PARAMETER_PREFIX + "(\\w+)");
+  private static final Pattern NAMED_PARAMETER = Pattern.compile(PARAMETER_MARKER + "(\\w+)");
 
   private static final DSLContext RENDERER =
       DSL.using(
           SQLDialect.POSTGRES,
-          new Settings().withRenderFormatted(false).withRenderNamedParamPrefix(PARAMETER_PREFIX));
+          new Settings().withRenderFormatted(false).withRenderNamedParamPrefix(PARAMETER_MARKER));
 
   private final @Nullable Query query;
+  private final String template;
   private final String text;
   private final List<String> parameters;
-  private final @Nullable RowDecoder rows;
+  private final @Nullable RowDecoder decoder;
 
-  private Statement(
-      @Nullable Query query, String text, List<String> parameters, @Nullable RowDecoder rows) {
+  private Statement(@Nullable Query query, String sql, @Nullable RowDecoder decoder) {
     this.query = query;
-    this.text = text;
-    this.parameters = parameters;
-    this.rows = rows;
+    this.template = NAMED_PARAMETER.matcher(sql).replaceAll(PARAMETER_MARKER);
+    this.text = template.replace(PARAMETER_MARKER, "?");
+    this.parameters = NAMED_PARAMETER.matcher(sql).results().map(match -> match.group(1)).toList();
+    this.decoder = decoder;
+    for (String name : parameters) {
+      if (Character.isDigit(name.charAt(0))) { // jOOQ numbers the parameters that have no name
+        throw new IllegalArgumentException(
+            "Bind value " + name + " is neither a named parameter nor inlined: " + query);
+      }
+    }
   }
 
   /** Renders a statement whose result is discarded. */
   public static Statement of(Query query) {
-    return render(query, null);
+    return new Statement(query, RENDERER.renderNamedParams(query), null);
   }
 
   /** Renders a query whose rows are available from {@link Results}. */
@@ -56,32 +61,22 @@ public final class Statement {
     // are ambiguous.
     List<? extends Field<?>> columns =
         query instanceof Select<?> select ? select.getSelect() : List.of(query.fields());
-    return render(query, new RowDecoder(columns));
+    return new Statement(query, RENDERER.renderNamedParams(query), new RowDecoder(columns));
   }
 
   /** Wraps plain SQL that has no parameters and no result. */
   public static Statement ofText(String text) {
-    return new Statement(null, text, List.of(), null);
+    return new Statement(null, text, null);
   }
 
-  private static Statement render(Query query, @Nullable RowDecoder rows) {
-    List<String> parameters = new ArrayList<>();
-    Matcher matcher = NAMED_PARAMETER.matcher(RENDERER.renderNamedParams(query));
-    StringBuilder text = new StringBuilder();
-    while (matcher.find()) {
-      String name = matcher.group(1);
-      if (Character.isDigit(name.charAt(0))) {
-        throw new IllegalArgumentException(
-            "Bind value " + name + " is neither a named parameter nor inlined: " + query);
-      }
-      parameters.add(name);
-      matcher.appendReplacement(text, "?");
-    }
-    return new Statement(query, matcher.appendTail(text).toString(), List.copyOf(parameters), rows);
-  }
-
+  /** Returns the SQL for JDBC, with a question mark for each parameter. */
   public String text() {
     return text;
+  }
+
+  /** Returns the SQL with {@link #PARAMETER_MARKER} for each parameter. */
+  String template() {
+    return template;
   }
 
   /** Returns the parameter names in placeholder order. */
@@ -90,8 +85,8 @@ public final class Statement {
   }
 
   /** Returns the row decoder, or null if the result is discarded. */
-  public @Nullable RowDecoder rows() {
-    return rows;
+  @Nullable RowDecoder decoder() {
+    return decoder;
   }
 
   /** Returns the formatted SQL with named parameters. */

@@ -34,11 +34,7 @@ public final class Times {
 
   /** Returns the seconds from one time to a later one. */
   public static Field<Double> secondsBetween(Field<Instant> from, Field<Instant> until) {
-    return SessionSettings.function(
-        "date_part",
-        SQLDataType.DOUBLE,
-        DSL.inline("epoch"),
-        DSL.field("({0} - {1})", until, from));
+    return seconds(DSL.field("({0} - {1})", until, from));
   }
 
   /** Converts seconds since 1970 to a timestamp. Accepts negative infinity. */

@@ -5,18 +5,15 @@ import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /** Discovers the store id and active epoch of a database. */
 public final class ActiveStore {
-
-  /** Undefined table and undefined schema. */
-  private static final Set<String> NO_SCHEMA = Set.of("42P01", "3F000");
 
   private ActiveStore() {}
 
@@ -48,7 +45,7 @@ public final class ActiveStore {
       }
       return row;
     } catch (SQLException e) {
-      if (NO_SCHEMA.contains(String.valueOf(e.getSQLState()))) {
+      if (SqlFailure.isSchemaMissing(e)) {
         throw new FenceException(Problem.SCHEMA_MISSING, null, e);
       }
       throw e;

@@ -4,16 +4,18 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.validation.Arguments;
 import java.util.Objects;
+import java.util.regex.Pattern;
 
 /** Validates identifiers chosen by the application (protocol section 1). */
 public final class Identifiers {
 
   private static final int MAX_LENGTH = 200;
+  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._:-]{1," + MAX_LENGTH + "}");
 
   private Identifiers() {}
 
   public static String check(String kind, String value) {
-    if (!isWellFormed(Objects.requireNonNull(value, kind))) {
+    if (!NAME.matcher(Objects.requireNonNull(value, kind)).matches()) {
       throw new FenceException(
           Problem.INVALID_REQUEST,
           kind
@@ -33,23 +35,5 @@ public final class Identifiers {
       }
     }
     return key;
-  }
-
-  private static boolean isWellFormed(String value) {
-    boolean isAllowed = !value.isEmpty() && value.length() <= MAX_LENGTH;
-    for (int i = 0; isAllowed && i < value.length(); i++) {
-      isAllowed = isAllowed(value.charAt(i));
-    }
-    return isAllowed;
-  }
-
-  private static boolean isAllowed(char c) {
-    return (c >= 'a' && c <= 'z')
-        || (c >= '0' && c <= '9')
-        || (c >= 'A' && c <= 'Z')
-        || c == '-'
-        || c == '.'
-        || c == '_'
-        || c == ':';
   }
 }

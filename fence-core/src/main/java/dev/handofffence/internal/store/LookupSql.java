@@ -19,47 +19,36 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
-import org.jooq.Record1;
 import org.jooq.SelectConditionStep;
+import org.jooq.SelectForUpdateStep;
+import org.jooq.SelectFromStep;
 import org.jooq.impl.SQLDataType;
 
 /** Reads a job with its payload, result and latest code. */
 public final class LookupSql {
 
-  /** Holds the caller's scope setting during the lookup. */
-  private static final String CALLERS_SCOPES = "durable.callers_scopes";
-
   private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
+  /** The encoded result of the job's last applied attempt, or null. */
   public static final Field<byte[]> RESULT =
-      field(
-              selectFromPermits(PERMIT.RESULT)
-                  .and(PERMIT.STATE.eq(inline(PermitState.applied)))
-                  .orderBy(PERMIT.LEASE_GENERATION.desc())
-                  .limit(inline(1)))
-          .as("result");
+      fromLastPermit(PERMIT.RESULT, PERMIT.STATE.eq(inline(PermitState.applied))).as("result");
 
+  /** The code or reason of the job's current state, or else the last code of any attempt. */
   static final Field<String> CODE =
       coalesce(
               WORK_STATE.CODE,
               WORK_STATE.REASON,
-              field(
-                  selectFromPermits(PERMIT.CODE)
-                      .and(PERMIT.CODE.isNotNull())
-                      .orderBy(PERMIT.LEASE_GENERATION.desc())
-                      .limit(inline(1))))
+              fromLastPermit(PERMIT.CODE, PERMIT.CODE.isNotNull()))
           .as("code");
 
   /**
@@ -85,34 +74,22 @@ public final class LookupSql {
           of(
               WORK.SCOPE_KEY
                   .eq(SCOPE_KEY)
-                  .and(WORK.WORK_ID.eq(idOf(KEY)))
+                  .and(WORK.WORK_ID.eq(byKey(select(WORK.WORK_ID), SCOPE_KEY, CONTRACT_NAME, KEY)))
                   .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
                   .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY))));
 
   private static final Script BY_KEY =
       Script.of(
           Statement.of(
-              select(
-                      SessionSettings.setLocally(
-                          CALLERS_SCOPES, SessionSettings.ownSetting(StoreSql.SCOPES)),
-                      StoreSql.setScope(SCOPE_KEY))
+              select(StoreSql.SAVE_SCOPES, StoreSql.setScope(SCOPE_KEY))
                   .select(PlannerSql.DISABLE_SEQSCAN)),
           FIND,
-          Statement.of(
-              select(
-                  SessionSettings.setLocally(
-                      StoreSql.SCOPES, SessionSettings.ownSetting(CALLERS_SCOPES)),
-                  PlannerSql.RESTORE_SEQSCAN)));
+          Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
 
   private LookupSql() {}
 
   private static Field<String> lastReference(Condition filter) {
-    return field(
-        selectFromPermits(PERMIT.REFERENCE)
-            .and(PERMIT.REFERENCE.isNotNull())
-            .and(filter)
-            .orderBy(PERMIT.LEASE_GENERATION.desc())
-            .limit(inline(1)));
+    return fromLastPermit(PERMIT.REFERENCE, PERMIT.REFERENCE.isNotNull().and(filter));
   }
 
   private static Condition supersedesOutcome() {
@@ -124,19 +101,21 @@ public final class LookupSql {
   }
 
   /**
-   * Finds the job id by key. While a scope is small, all indexes that start with the scope cost the
-   * same, and a cached plan could later scan the whole scope. BETWEEN with ORDER BY forces the key
-   * index, because only that index provides the order.
+   * Selects columns of the {@code work} row with the given scope, contract name and key.
+   *
+   * <p>The query uses BETWEEN and ORDER BY instead of {@code =} so that the planner picks the index
+   * on the key, which is the only index with that order. While a scope is small, the primary key
+   * looks equally cheap, and a cached plan that used it would later scan the whole scope.
    */
-  private static Field<UUID> idOf(Field<String> key) {
-    return field(
-        select(WORK.WORK_ID)
-            .from(WORK)
-            .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(WORK.IDEMPOTENCY_KEY.between(key, key))
-            .and(WORK.CONTRACT_NAME.eq(CONTRACT_NAME))
-            .orderBy(WORK.IDEMPOTENCY_KEY)
-            .limit(inline(1)));
+  public static <R extends Record> SelectForUpdateStep<R> byKey(
+      SelectFromStep<R> columns, Field<Long> scopeKey, Field<String> contract, Field<String> key) {
+    return columns
+        .from(WORK)
+        .where(WORK.SCOPE_KEY.eq(scopeKey))
+        .and(WORK.IDEMPOTENCY_KEY.between(key, key))
+        .and(WORK.CONTRACT_NAME.eq(contract))
+        .orderBy(WORK.IDEMPOTENCY_KEY)
+        .limit(inline(1));
   }
 
   /** Selects jobs. Their scope must be visible to the transaction. */
@@ -180,10 +159,15 @@ public final class LookupSql {
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // scope keys can collide
   }
 
-  private static <T> SelectConditionStep<Record1<T>> selectFromPermits(Field<T> column) {
-    return select(column)
-        .from(PERMIT)
-        .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
-        .and(PERMIT.WORK_ID.eq(WORK.WORK_ID));
+  /** Selects a column of the job's latest permit that matches the filter. */
+  private static <T> Field<T> fromLastPermit(Field<T> column, Condition filter) {
+    return field(
+        select(column)
+            .from(PERMIT)
+            .where(PERMIT.SCOPE_KEY.eq(WORK.SCOPE_KEY))
+            .and(PERMIT.WORK_ID.eq(WORK.WORK_ID))
+            .and(filter)
+            .orderBy(PERMIT.LEASE_GENERATION.desc())
+            .limit(inline(1)));
   }
 }

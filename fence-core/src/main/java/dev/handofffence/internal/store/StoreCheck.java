@@ -27,23 +27,20 @@ public final class StoreCheck {
 
   /** Throws {@link UnusableStoreException} for the first failed check. */
   public static void require(@Nullable StoreRecord store, StoreIdentity expected) {
-    problem(store, expected)
-        .ifPresent(
-            problem -> {
-              throw new UnusableStoreException(problem);
-            });
+    Optional<Problem> problem = problem(store, expected);
+    if (problem.isPresent()) {
+      throw new UnusableStoreException(problem.get());
+    }
   }
 
   /** Checks only the schema version. */
   public static Optional<Problem> schemaProblem(StoreRecord store) {
-    return when(store.getSchemaVersion() < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
-        .or(() -> when(store.getMinWriterVersion() > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
-        .or(
-            () ->
-                when(
-                    store.getMinReaderVersion() > store.getMinWriterVersion()
-                        || store.getMinWriterVersion() > store.getSchemaVersion(),
-                    Problem.SCHEMA_INCONSISTENT));
+    int version = store.getSchemaVersion();
+    int minWriter = store.getMinWriterVersion();
+    boolean inconsistent = store.getMinReaderVersion() > minWriter || minWriter > version;
+    return when(version < SCHEMA_VERSION, Problem.SCHEMA_TOO_OLD)
+        .or(() -> when(minWriter > SCHEMA_VERSION, Problem.SCHEMA_TOO_NEW))
+        .or(() -> when(inconsistent, Problem.SCHEMA_INCONSISTENT));
   }
 
   /** Like {@link #require}, for application calls: throws a {@link FenceException}. */

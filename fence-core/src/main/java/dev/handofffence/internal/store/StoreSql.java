@@ -38,6 +38,14 @@ public final class StoreSql {
   /** The setting that holds the visible scope keys as an array literal. */
   public static final String SCOPES = "durable.scopes";
 
+  private static final String SAVED_SCOPES = "durable.callers_scopes";
+
+  /** Saves {@link #SCOPES} before the library changes it in an application's transaction. */
+  public static final Field<String> SAVE_SCOPES = SessionSettings.copy(SCOPES, SAVED_SCOPES);
+
+  /** Restores the value that {@link #SAVE_SCOPES} saved. */
+  public static final Field<String> RESTORE_SCOPES = SessionSettings.copy(SAVED_SCOPES, SCOPES);
+
   /** Acquires the shared epoch lock. Read the store row in a later statement. */
   public static final Field<?> EPOCH_LOCK = SessionSettings.lockShared(inline(EPOCH_LOCK_KEY));
 

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.store;
 
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.JooqCompat.exists;
@@ -8,10 +9,9 @@ import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
-import static org.jooq.impl.DSL.table;
+import static org.jooq.impl.DSL.unnest;
 
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -62,13 +62,11 @@ public final class WakeSql {
    * that run the contract.
    */
   public static Statement notifyOnePerElement(Param<String[]> contracts) {
-    Field<String> contract = field(name("contract_name"), SQLDataType.VARCHAR);
-    Table<?> jobCounts =
-        select(contract, count().as("jobs"))
-            .from(table("unnest({0})", contracts).as("given", "contract_name"))
-            .groupBy(contract)
-            .asTable("wanted");
-    Table<?> chosen = idleWorkers(contract, field(name("wanted", "jobs"), SQLDataType.INTEGER));
+    Table<?> jobs = unnest(contracts).as("job", WORK.CONTRACT_NAME.getName());
+    Field<String> contract = column(jobs, WORK.CONTRACT_NAME);
+    Field<Integer> jobCount = count().as("jobs");
+    Table<?> jobCounts = select(contract, jobCount).from(jobs).groupBy(contract).asTable("counts");
+    Table<?> chosen = idleWorkers(column(jobCounts, contract), column(jobCounts, jobCount));
     return Statement.of(
         select(send(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
             .from(jobCounts, lateral(chosen)));

@@ -25,19 +25,15 @@ public final class WorkReader {
   /** Reads a row of {@link LookupSql#of}. */
   public static <P, R> StoredWork<P, R> read(WorkContract<P, R> contract, Row row) {
     WorkState state = WorkState.valueOf(row.get(WORK_STATE.STATE).toUpperCase(Locale.ROOT));
+    byte[] payload = row.get(WORK.PAYLOAD);
+    String version = row.get(CONTRACT.VERSION);
+    String format = row.get(CONTRACT.PAYLOAD_FORMAT);
     return new StoredWork<>(
         row.get(WORK_STATE.WORK_ID),
         row.get(WORK.PROVIDER_KEY),
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK.IDEMPOTENCY_KEY),
-        row.get(WORK.PAYLOAD) == null
-            ? null
-            : () ->
-                payload(
-                    contract,
-                    row.get(CONTRACT.VERSION),
-                    row.get(CONTRACT.PAYLOAD_FORMAT),
-                    row.get(WORK.PAYLOAD)),
+        payload == null ? null : () -> payload(contract, version, format, payload),
         state,
         () -> result(contract, row.get(CONTRACT.RESULT_FORMAT), row.get(LookupSql.RESULT)),
         Optional.ofNullable(row.get(LookupSql.CODE)).filter(code -> state != WorkState.SUCCEEDED),

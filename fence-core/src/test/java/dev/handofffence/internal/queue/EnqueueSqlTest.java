@@ -43,7 +43,7 @@ class EnqueueSqlTest {
   @Test
   void firstUse_writesNothingForAnotherEpoch() throws SQLException {
     StoreIdentity rotated = new StoreIdentity(database.store().storeId(), UUID.randomUUID());
-    EnqueueSql sql = EnqueueSql.OWN;
+    EnqueueSql sql = EnqueueSql.LIBRARY_TRANSACTION;
     try (Connection connection = database.runtime().getConnection()) {
       sql.insert(connection, rotated, requests("c", 1), true);
     }
@@ -153,7 +153,9 @@ class EnqueueSqlTest {
   private int enqueue(Connection connection, List<NewWork> jobs) {
     try {
       long before = pages(connection);
-      assertThat(new EnqueueCall(database.store(), EnqueueSql.OWN, jobs).run(connection))
+      assertThat(
+              new EnqueueCall(database.store(), EnqueueSql.LIBRARY_TRANSACTION, jobs)
+                  .run(connection))
           .hasSize(jobs.size());
       return (int) (pages(connection) - before);
     } catch (SQLException e) {
@@ -191,7 +193,8 @@ class EnqueueSqlTest {
   private List<OperationResult<Enqueued>> run(DataSource source, List<NewWork> jobs)
       throws SQLException {
     try (Connection connection = source.getConnection()) {
-      var results = new EnqueueCall(database.store(), EnqueueSql.OWN, jobs).run(connection);
+      var results =
+          new EnqueueCall(database.store(), EnqueueSql.LIBRARY_TRANSACTION, jobs).run(connection);
       return jobs.stream().map(job -> Objects.requireNonNull(results.get(job.id()))).toList();
     }
   }

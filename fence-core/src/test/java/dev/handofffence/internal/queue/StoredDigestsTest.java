@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,8 +32,7 @@ class StoredDigestsTest {
     assertThat(fingerprint(BASE, "payload"))
         .isEqualTo("2ca143e68cf10b0fa977db9c0cffaa38b54b8cedecb12bcc104998a6bffd6412");
     assertThat(key(BASE)).isEqualTo(-8614175740377599303L);
-    assertThat(new ContractRow(BASE, Optional.of(schedule(3))).key())
-        .isEqualTo(-7688123167226248924L);
+    assertThat(ContractSettings.of(BASE, schedule(3)).key()).isEqualTo(-7688123167226248924L);
   }
 
   @Test
@@ -97,7 +95,7 @@ class StoredDigestsTest {
                     RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(Duration.ofDays(2)),
                     RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofSeconds(61)))
                         .maxAge(Duration.ofDays(1)))
-                .map(schedule -> new ContractRow(BASE, Optional.of(schedule)).key()));
+                .map(schedule -> ContractSettings.of(BASE, schedule).key()));
 
     assertThat(keys).hasSize(21).doesNotHaveDuplicates();
   }
@@ -119,7 +117,7 @@ class StoredDigestsTest {
   }
 
   private static long key(WorkContract<?, ?> contract) {
-    return new ContractRow(contract, Optional.empty()).key();
+    return ContractSettings.of(contract, contract.retryPolicy()).key();
   }
 
   private static String fingerprint(WorkContract<String, String> contract, String payload) {

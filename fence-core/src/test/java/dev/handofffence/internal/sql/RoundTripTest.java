@@ -8,9 +8,15 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.fixture.DurableDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jooq.Configuration;
+import org.jooq.ExecuteListener;
 import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.DSL;
+import org.jooq.impl.DefaultConfiguration;
 import org.jooq.impl.SQLDataType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -75,6 +81,30 @@ class RoundTripTest {
 
       assertThat(countPrepared(direct)).isEqualTo(1);
       assertThat(countPrepared(behindAPooler)).isEqualTo(0);
+    }
+  }
+
+  @Test
+  void questionMarkInALiteral_isShownUnchangedToListeners() throws SQLException {
+    Param<Integer> number = DSL.param("number", SQLDataType.INTEGER);
+    Field<String> literal = DSL.inline("why?");
+    Statement query = Statement.ofRows(select(literal, number));
+    List<String> logged = new ArrayList<>();
+    Configuration jooq =
+        new DefaultConfiguration()
+            .set(
+                ExecuteListener.onExecuteStart(
+                    event -> logged.add(event.dsl().renderInlined(event.query()))));
+
+    try (Connection connection = database.runtime().getConnection()) {
+      Results results =
+          new RoundTrip()
+              .add(Script.of(query), new Binds().set(number, 7))
+              .send(SqlSession.of(connection, jooq), null);
+
+      assertThat(results.of(query).single().get(literal)).isEqualTo("why?");
+      assertThat(results.of(query).single().get(number)).isEqualTo(7);
+      assertThat(logged).containsExactly("select 'why?', 7");
     }
   }
 

@@ -212,7 +212,7 @@ class RowDecoderTest {
   }
 
   private static Rows rowOf(List<Field<?>> fields, @Nullable Object... values) {
-    return new Rows(new RowDecoder(fields), values, 1);
+    return new Rows(List.of(new Row(new RowDecoder(fields), values)));
   }
 
   private static Rows decode(ResultSet rows, Field<?> field) throws SQLException {

@@ -1,0 +1,101 @@
+package dev.handofffence.internal.queue;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.SessionSettings.clock;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.StoreSql;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Finds out why requests were not inserted as jobs. {@link #QUERY} returns one row per request. */
+final class DiagnosisSql {
+
+  /**
+   * The job with the request's scope, contract name and key.
+   *
+   * <p>That job may be visible before it is replicated, and must not be reported as a duplicate
+   * while a failover could still lose it. Locking its row writes WAL, which makes this
+   * transaction's commit wait for the synchronous standby. Only a deletion conflicts with the lock.
+   */
+  private static final Table<?> EXISTING =
+      LookupSql.byKey(
+              select(WORK.WORK_ID, WORK.FINGERPRINT, WORK.FINAL_STATE),
+              RequestTable.SCOPE_KEY.field(),
+              RequestTable.CONTRACT_NAME.field(),
+              RequestTable.IDEMPOTENCY_KEY.field())
+          .forKeyShare()
+          .skipLocked()
+          .asTable("existing");
+
+  static final Field<Boolean> IS_DISABLED =
+      testScope(SCOPE.DISABLED_AT.isNotNull()).as("is_disabled");
+
+  /** Whether the request's scope name has the same hash as the name of another scope. */
+  static final Field<Boolean> SCOPE_COLLIDES =
+      testScope(SCOPE.SCOPE_ID.ne(RequestTable.SCOPE_ID.field())).as("scope_collides");
+
+  static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
+
+  /** An erased job has an empty fingerprint, which matches every payload. */
+  static final Field<Boolean> IS_DUPLICATE =
+      field(
+              column(EXISTING, WORK.FINGERPRINT)
+                  .in(RequestTable.FINGERPRINT.field(), inline(new byte[0])))
+          .as("is_duplicate");
+
+  /**
+   * The existing job's state. This repeats the logic of the {@code work_state} view, whose extra
+   * lookup could scan the whole scope under a plan cached for small tables.
+   */
+  static final Field<String> STATE =
+      coalesce(
+              field(
+                  select(
+                          when(DISPATCH.EPOCH_NO.ne(StoreSql.epochNo()), inline("suspended"))
+                              .otherwise(DISPATCH.STATE.cast(SQLDataType.CLOB)))
+                      .from(DISPATCH)
+                      .where(DISPATCH.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field()))
+                      .and(DISPATCH.WORK_ID.eq(column(EXISTING, WORK.WORK_ID)))),
+              column(EXISTING, WORK.FINAL_STATE).cast(SQLDataType.CLOB),
+              inline("succeeded"))
+          .as("existing_state");
+
+  static final Field<Boolean> DEADLINE_PASSED =
+      field(RequestTable.DEADLINE.field().le(clock())).as("deadline_passed");
+
+  static final Statement QUERY =
+      Statement.ofRows(
+          select(RequestTable.WORK_ID.field(), IS_DISABLED, SCOPE_COLLIDES)
+              .select(EXISTING_ID, IS_DUPLICATE, STATE, DEADLINE_PASSED)
+              .from(RequestTable.IDENTITIES.table())
+              .leftJoin(lateral(EXISTING))
+              .on(noCondition()));
+
+  private DiagnosisSql() {}
+
+  /**
+   * Evaluates a condition on the request's scope. The result is null if the scope does not exist.
+   */
+  private static Field<Boolean> testScope(Condition condition) {
+    return field(
+        select(field(condition))
+            .from(SCOPE)
+            .where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY.field())));
+  }
+}
